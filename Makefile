@@ -155,6 +155,7 @@ bench-volumes: machine deps-cluster deps-volumes deps-debian-root compile
 	@node dist/bench/volumes/database.js
 	@node dist/bench/volumes/files.js
 	@node dist/bench/volumes/fetch.js
+	@node dist/bench/volumes/backups.js
 
 ## Compares the time and the images of builds with dockerd's, and builds with buildx and from a context of 10 GB.
 bench-builds: machine deps-cluster deps-docker deps-compose deps-debian-root compile

@@ -1,6 +1,8 @@
 import { StringDecoder } from "node:string_decoder";
+import { setImmediate } from "node:timers/promises";
 import { ClusterError } from "../errors.ts";
 import { tryJson } from "../json-field.ts";
+import { byText } from "../lists.ts";
 
 /** A snapshot in the repository. */
 export interface Snapshot {
@@ -19,6 +21,7 @@ export interface Message {
   readonly total_bytes?: number;
   readonly snapshot_id?: string;
   readonly total_bytes_processed?: number;
+  readonly files_unmodified?: number;
   readonly path?: string;
   readonly type?: string;
   readonly mode?: number;
@@ -34,6 +37,10 @@ interface ListedSnapshot {
 
 /** The start of a longer line is dropped. */
 const lineLengthMax = 1024 * 1024;
+/** Parsing this much JSON takes a few milliseconds. */
+const batchBytes = 256 * 1024;
+/** It cannot occur within a string, where quotes are escaped. */
+const snapshotSeparator = ',{"time":';
 
 /**
  * Pure: parses the output of `restic snapshots --json`, oldest first. Throws INTERNAL unless each has its id and time,
@@ -49,12 +56,32 @@ export function parseSnapshots(json: string): Snapshot[] {
     .map(({ id, time, hostname = "", tags = [], paths = [] }) => {
       return { id, timeMs: Date.parse(time), host: hostname, tags, paths };
     })
-    .sort((a, b) => a.timeMs - b.timeMs || a.id.localeCompare(b.id));
+    .sort(byTime);
 }
 
-/** Pure: the ids in the output of `restic list`, sorted. */
+/** Like `parseSnapshots`, but yields to the event loop between batches, since a list may have tens of megabytes. */
+export async function parseSnapshotsInBatches(json: Buffer): Promise<Snapshot[]> {
+  const batches: Snapshot[][] = [];
+  let [start, opening] = [0, ""];
+  for (;;) {
+    const end = json.indexOf(snapshotSeparator, start + batchBytes);
+    if (end < 0) break;
+    batches.push(parseSnapshots(`${opening}${json.toString("utf8", start, end)}]`));
+    [start, opening] = [end + 1, "["];
+    await setImmediate();
+  }
+  batches.push(parseSnapshots(`${opening}${json.toString("utf8", start)}`));
+  return batches.flat().sort(byTime);
+}
+
+/** Orders snapshots from the oldest to the newest. */
+export function byTime(a: Snapshot, b: Snapshot): number {
+  return a.timeMs - b.timeMs || byText(a.id, b.id);
+}
+
+/** Pure: the ids in the output of `restic list`. */
 export function parseIds(output: string): string[] {
-  return [...(output.match(/^[\da-f]{64}$/gm) ?? [])].sort((a, b) => (a < b ? -1 : 1));
+  return output.match(/^[\da-f]{64}$/gm) ?? [];
 }
 
 /** Pure: the key in use, from the output of `restic key list --json`. */

@@ -8,7 +8,7 @@ import {
   currentKeyId,
   type Message,
   messageReader,
-  parseSnapshots,
+  parseSnapshotsInBatches,
   type Snapshot,
 } from "./output.ts";
 import { type Command, newPasswordFile } from "./process.ts";
@@ -26,8 +26,8 @@ export interface BackupRequest {
   readonly tags: readonly string[];
   /** The time that the snapshot gets, in whole seconds. */
   readonly timeMs?: number;
-  /** Reads every file, also if its size and times are those in the last snapshot. */
-  readonly rereadsAll?: boolean;
+  /** A file whose path, inode, size and mtime are the same in this snapshot is not read. Without it, all are read. */
+  readonly parentId?: string | undefined;
   readonly onProgress?: OnProgress;
 }
 
@@ -35,6 +35,8 @@ export interface BackupResult {
   /** Older versions give only the first 8 digits. */
   readonly snapshotId: string;
   readonly totalBytes: number;
+  /** The number of files whose content was taken from the parent. */
+  readonly unmodifiedFiles: number;
 }
 
 export interface RestoreRequest {
@@ -120,10 +122,11 @@ export class Restic {
     });
     const command = { ...backupCommand(access, request), onOutput };
     const { code, errors } = await this.#runner.locking(access, command, call);
-    const { snapshot_id: snapshotId, total_bytes_processed = 0 } = summary;
+    const { snapshot_id: snapshotId, total_bytes_processed = 0, files_unmodified = 0 } = summary;
     if (snapshotId === undefined)
       throw resticError("unknown", access.location, "it made no snapshot");
-    if (code === 0) return { snapshotId, totalBytes: total_bytes_processed };
+    if (code === 0)
+      return { snapshotId, totalBytes: total_bytes_processed, unmodifiedFiles: files_unmodified };
     const error = resticError("incomplete", access.location, errors.split("\n")[0]);
     await this.forget(access, [snapshotId], { ...call, lockWaitMs: 60_000 }).catch((cause) => {
       const details = { ...error.details, snapshotId };
@@ -132,15 +135,20 @@ export class Restic {
     throw error;
   }
 
-  /** The snapshots of all hosts that have all of these tags, oldest first. */
+  /** The snapshots of all hosts that have all of these tags, oldest first. With `ids` instead, only those are read. */
   async snapshots(
     access: ResticAccess,
     tags: readonly string[],
     call: CallOptions,
+    ids: readonly string[] = [],
   ): Promise<Snapshot[]> {
     const filter = tags.length > 0 ? [`--tag=${tags.join()}`] : [];
-    const chunks = await this.#output(access, ["snapshots", "--json", ...filter], call);
-    return parseSnapshots(Buffer.concat(chunks).toString());
+    const chunks = await this.#output(
+      access,
+      ["snapshots", "--json", ...filter, "--", ...ids],
+      call,
+    );
+    return await parseSnapshotsInBatches(Buffer.concat(chunks));
   }
 
   /** Returns one file of a snapshot. */
@@ -292,13 +300,13 @@ export class Restic {
 }
 
 function backupCommand({ host }: ResticAccess, request: BackupRequest): Command {
-  const { source, tags, timeMs, rereadsAll } = request;
+  const { source, tags, timeMs, parentId } = request;
   const time = timeMs === undefined ? "" : new Date(timeMs).toISOString();
   const args = [
     ...["backup", "--json", `--host=${host}`, ...tags.map((tag) => `--tag=${tag}`)],
     ...(time === "" ? [] : [`--time=${time.slice(0, 10)} ${time.slice(11, 19)}`]),
-    // A stream has no use for the last snapshot, which may be damaged.
-    ...(rereadsAll || "file" in source ? ["--force"] : []),
+    // restic's own choice of a parent goes by path and time, and might be the snapshot of another volume.
+    ...(parentId === undefined ? ["--force"] : [`--parent=${parentId}`, "--ignore-ctime"]),
   ];
   return "folder" in source
     ? { args: [...args, "--", ...source.entries], cwd: source.folder }

@@ -3,11 +3,12 @@ import { type Clock, sleep } from "../../base/clock.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
 import { parseHostKeys } from "../../base/restic/access.ts";
 import type { Restic } from "../../base/restic/restic.ts";
+import { SnapshotCache } from "../../base/restic/snapshot-cache.ts";
 import type { CheckOrder } from "../../gen/skep/CheckOrder.ts";
 import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
 import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
 import type { Manager } from "../../manager/manager.ts";
-import { backupsAmong, seriesTags, type VolumeBackup } from "../../model/backups/backup-series.ts";
+import { backupsAmong, seriesOf, type VolumeBackup } from "../../model/backups/backup-series.ts";
 import { requireFeature } from "../../model/features/availability.ts";
 import type { IsShown } from "../../model/shown.ts";
 import { repositoryAccess } from "../../platform/manager/data/repository/access.ts";
@@ -53,6 +54,7 @@ const backupWaitMs = 15 * 60_000;
 export class NodeRepository implements SwarmRepository {
   readonly #deps: NodeRepositoryDeps;
   readonly #files: BackupFiles;
+  readonly #snapshotCache = new SnapshotCache();
 
   constructor(deps: NodeRepositoryDeps) {
     this.#deps = deps;
@@ -106,8 +108,8 @@ export class NodeRepository implements SwarmRepository {
     await this.get();
     const access = repositoryAccess(this.#deps.manager().store.view());
     if (access === undefined) throw noRepository();
-    const snapshots = await this.#deps.restic.snapshots(access, seriesTags(volumeId), { signal });
-    return backupsAmong(snapshots, access);
+    const snapshots = await this.#snapshotCache.list(this.#deps.restic, access, { signal });
+    return backupsAmong(seriesOf(snapshots, volumeId), access);
   }
 
   async openBackup(backup: VolumeBackup, path: string, signal: AbortSignal): Promise<BackupFile> {

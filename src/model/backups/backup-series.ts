@@ -2,7 +2,7 @@ import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { ResticAccess } from "../../base/restic/access.ts";
 import type { Snapshot } from "../../base/restic/output.ts";
 import { holdsAmong } from "./holds.ts";
-import { orderOf, pairsOf, receiptTag, tagOf, tagsOf } from "./snapshot-tags.ts";
+import { isReceipt, orderOf, pairsOf, receiptTag, tagOf, tagsOf } from "./snapshot-tags.ts";
 
 // restic also saves a snapshot when it could not read some files, and cannot change a snapshot's tags while other
 // backups run. So a backup is two snapshots with the same tag "pair=": the data, and a tiny receipt that is written once
@@ -135,4 +135,18 @@ export function chooseBackup(
       ? 'no backup in the repository: "skep volume backups" lists those of all volumes'
       : `only backups that another swarm has made: find one with "skep volume backups --all ${volumeId}", and give its ID with --at`,
   );
+}
+
+/** Pure: whether a swarm's backup with this id is complete. It searches from the newest, so a recent one costs little. */
+export function hasOwnBackup(snapshots: readonly Snapshot[], host: string, id: string): boolean {
+  const data = snapshots.findLast((snapshot) => snapshot.id.startsWith(id));
+  if (data?.host !== host || isReceipt(data)) return false;
+  const wanted = [receiptTag, ...dataTags(tagOf(data, "volume"), tagOf(data, "pair"))];
+  return snapshots.findLastIndex(({ tags }) => wanted.every((tag) => tags.includes(tag))) >= 0;
+}
+
+/** Pure: the snapshots of a volume, or those of all volumes for "". */
+export function seriesOf(snapshots: readonly Snapshot[], volumeId: string): Snapshot[] {
+  const wanted = seriesTags(volumeId);
+  return snapshots.filter(({ tags }) => wanted.every((tag) => tags.includes(tag)));
 }

@@ -1,7 +1,7 @@
 import type { Snapshot } from "../../base/restic/output.ts";
 import { holdsAmong } from "./holds.ts";
 import { expired, type Retention } from "./retention.ts";
-import { isReceipt, orderOf, pairsOf, tagOf } from "./snapshot-tags.ts";
+import { isReceipt, orderOf, pairsOf, type SnapshotPair, tagOf } from "./snapshot-tags.ts";
 
 export interface ExpiryRules {
   /** This swarm's. The snapshots of others are left alone. */
@@ -17,27 +17,30 @@ export interface ExpiryRules {
  * halves of backups that were interrupted. Receipts come first. `snapshots` are those of all volumes.
  */
 export function forgettable(snapshots: readonly Snapshot[], rules: ExpiryRules): string[] {
-  const own = snapshots.filter((one) => one.host === rules.host && tagOf(one, "pair") !== "");
-  const latest = pairsOf(own).findLast(({ data }) => data.id.startsWith(rules.snapshotId));
-  if (latest === undefined || rules.snapshotId === "") return [];
-  const series = own.filter(
-    (one) =>
-      tagOf(one, "volume") === tagOf(latest.data, "volume") && orderOf(one) <= orderOf(latest.data),
-  );
-  const complete = pairsOf(series).map((one) => ({ ...one, timeMs: one.data.timeMs }));
+  const own = snapshots.filter(({ host }) => host === rules.host);
+  const series = seriesUpTo(own, rules.snapshotId);
+  const complete = pairsOf(series).map(({ data, receipt }) => ({
+    data,
+    receipt,
+    timeMs: data.timeMs,
+  }));
+  const latest = complete.findLast(({ data }) => data.id.startsWith(rules.snapshotId));
+  if (latest === undefined) return [];
   // A stack that takes a name over must not push out the backups of the stack that had it.
   const stacks = ["", tagOf(latest.receipt, "stack")];
   const ofOwner = complete.filter(({ receipt }) => stacks.includes(tagOf(receipt, "stack")));
-  const holds = holdsAmong(own);
-  const gone = new Set(
-    expired(ofOwner, rules.retention, rules.confirmedMs).filter(
-      ({ data }) =>
-        data !== latest.data && (holds.get(tagOf(data, "pair")) ?? 0) <= rules.confirmedMs,
-    ),
+  const candidates = expired(ofOwner, rules.retention, rules.confirmedMs).filter(
+    (backup) => backup !== latest,
   );
-  const kept = new Set(complete.flatMap((one) => (gone.has(one) ? [] : [one.data, one.receipt])));
+  const holds = holdsAmong(sharingVolumes(own, candidates));
+  const removed = new Set(
+    candidates.filter(({ data }) => (holds.get(tagOf(data, "pair")) ?? 0) <= rules.confirmedMs),
+  );
+  const retained = new Set<Snapshot>();
+  for (const backup of complete)
+    if (!removed.has(backup)) retained.add(backup.data).add(backup.receipt);
   return series
-    .filter((one) => !kept.has(one))
+    .filter((snapshot) => !retained.has(snapshot))
     .sort((a, b) => Number(isReceipt(b)) - Number(isReceipt(a)))
     .map(({ id }) => id);
 }
@@ -57,4 +60,31 @@ export function snapshotsToForget(
   return series
     .filter((one) => chosen.pairs.has(tagOf(one, "pair")) || !complete.has(tagOf(one, "pair")))
     .map(({ id }) => id);
+}
+
+// The snapshots of a backup's volume, without those that came after it.
+function seriesUpTo(snapshots: readonly Snapshot[], snapshotId: string): Snapshot[] {
+  const last = snapshots.findLast(
+    (snapshot) => snapshot.id.startsWith(snapshotId) && !isReceipt(snapshot),
+  );
+  if (last === undefined || snapshotId === "") return [];
+  const [volumeId, lastOrder] = [tagOf(last, "volume"), orderOf(last)];
+  return snapshots.filter(
+    (snapshot) =>
+      tagOf(snapshot, "volume") === volumeId &&
+      tagOf(snapshot, "pair") !== "" &&
+      orderOf(snapshot) <= lastOrder,
+  );
+}
+
+// The snapshots of all volumes that were saved at the instants of these backups. Only they can put a hold on them.
+function sharingVolumes(
+  snapshots: readonly Snapshot[],
+  backups: readonly SnapshotPair[],
+): Snapshot[] {
+  if (backups.length === 0) return [];
+  const pairs = new Set(backups.map(({ data }) => tagOf(data, "pair")));
+  const simultaneous = snapshots.filter((snapshot) => pairs.has(tagOf(snapshot, "pair")));
+  const volumeIds = new Set(simultaneous.map((snapshot) => tagOf(snapshot, "volume")));
+  return snapshots.filter((snapshot) => volumeIds.has(tagOf(snapshot, "volume")));
 }

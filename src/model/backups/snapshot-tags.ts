@@ -10,14 +10,14 @@ export const receiptTag = "receipt";
 
 /** Pure: the complete backups among snapshots. Those of a volume are in the order in which they were made. */
 export function pairsOf(snapshots: readonly Snapshot[]): SnapshotPair[] {
-  const keyOf = (one: Snapshot) => `${tagOf(one, "pair")} ${tagOf(one, "volume")}`;
-  const receipts = new Map(snapshots.filter(isReceipt).map((one) => [keyOf(one), one]));
-  return snapshots
-    .flatMap((data) => {
-      const receipt = isReceipt(data) ? undefined : receipts.get(keyOf(data));
-      return receipt === undefined ? [] : { data, receipt };
-    })
-    .sort((a, b) => orderOf(a.data) - orderOf(b.data));
+  const keyOf = (snapshot: Snapshot) => `${tagOf(snapshot, "pair")} ${tagOf(snapshot, "volume")}`;
+  const receipts = new Map(snapshots.filter(isReceipt).map((receipt) => [keyOf(receipt), receipt]));
+  const pairs = [];
+  for (const data of snapshots) {
+    const receipt = isReceipt(data) ? undefined : receipts.get(keyOf(data));
+    if (receipt !== undefined) pairs.push({ data, receipt, order: orderOf(data) });
+  }
+  return pairs.sort((a, b) => a.order - b.order);
 }
 
 /** A snapshot's place among those of its volume. Those of older nodes have only their time. */
@@ -38,10 +38,16 @@ export function isReceipt({ tags }: Snapshot): boolean {
 }
 
 /** The value of the tag "KEY=VALUE", or "". */
-export function tagOf(snapshot: Snapshot, key: string): string {
-  return tagsOf(snapshot, key)[0] ?? "";
+export function tagOf({ tags }: Snapshot, key: string): string {
+  return tags.find((tag) => hasKey(tag, key))?.slice(key.length + 1) ?? "";
 }
 
+/** The values of all tags "KEY=VALUE". */
 export function tagsOf({ tags }: Snapshot, key: string): string[] {
-  return tags.flatMap((tag) => (tag.startsWith(`${key}=`) ? tag.slice(key.length + 1) : []));
+  return tags.filter((tag) => hasKey(tag, key)).map((tag) => tag.slice(key.length + 1));
+}
+
+// It allocates nothing, because a long history has millions of these comparisons.
+function hasKey(tag: string, key: string): boolean {
+  return tag[key.length] === "=" && tag.startsWith(key);
 }

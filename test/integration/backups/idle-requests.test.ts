@@ -8,6 +8,7 @@ import { type Clock, systemClock } from "../../../src/base/clock.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { systemRandom as random } from "../../../src/base/random.ts";
 import { Restic } from "../../../src/base/restic/restic.ts";
+import { SnapshotCache } from "../../../src/base/restic/snapshot-cache.ts";
 import { ImageSaver } from "../../../src/daemon/saved-images/image-saver.ts";
 import { toDuration, toTimestamp } from "../../../src/model/time.ts";
 import { HealthLoop } from "../../../src/platform/manager/data/backups/health/health-loop.ts";
@@ -26,6 +27,7 @@ import {
   swarmBackupProblems,
 } from "../../../src/platform/manager/health/problems/backup-problems.ts";
 import { backUp } from "../../../src/platform/worker/volumes/backups/back-up.ts";
+import { Baselines } from "../../../src/platform/worker/volumes/backups/baselines.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { aCluster } from "../../support/fakes/builders.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
@@ -44,6 +46,7 @@ const stop = new AbortController();
 const { signal } = stop;
 const { store, seed, clock: time } = createMemoryStore(new FakeClock(Date.UTC(2026, 2, 1, 1)));
 let folder: string;
+let baselines: Baselines | undefined;
 let callsUnderWay = 0;
 
 const clockWith = (setTimer: Clock["setTimer"]): Clock => ({
@@ -120,7 +123,7 @@ async function setRepository(): Promise<void> {
 }
 
 /** Does what a node does on the leader's order, and records the result. */
-async function backUpVolume(id: string, restic: Restic): Promise<void> {
+async function backUpVolume(id: string, restic: Restic, keep = "1"): Promise<void> {
   const dataPath = join(folder, "volumes", id);
   if (mkdirSync(dataPath, { recursive: true })) writeFileSync(join(dataPath, "rows"), id);
   const copy = {
@@ -133,12 +136,17 @@ async function backUpVolume(id: string, restic: Restic): Promise<void> {
     isSealed: false,
     sinceMs: 0,
   } as const;
-  const order = () => ({ id, copyId: id, maxPauseMs: minuteMs, keep: "1" });
+  const parentSnapshotId = store.view().get("volume", id)?.backups?.result?.snapshotId ?? "";
+  const order = () => ({ id, copyId: id, maxPauseMs: minuteMs, keep, parentSnapshotId });
+  const copies = { root: folder, underName: () => copy, hold: () => () => {} };
+  const deps = { restic, random, copies, clock: programClock, log: silentLogger };
+  baselines ??= new Baselines(deps);
   const [result = null] = await backUp(
     { members: [{ volume: copy, order }], access: access(), onProgress: () => {}, signal },
     {
-      ...{ restic, random, clock: programClock },
-      copies: { root: folder, underName: () => copy, hold: () => () => {} },
+      ...deps,
+      baselines,
+      snapshotCache: new SnapshotCache(),
       freezer: { whileFrozen: (_names, _limits, work) => work(signal).then(() => 0) },
     },
   );
@@ -203,6 +211,18 @@ describe("an idle swarm with a repository on S3", function () {
       s3.requests.some((one) => one.startsWith("DELETE /bucket/data/")),
       "it has pruned",
     );
+  });
+
+  it("makes under 1,000 requests an hour for a backup every five minutes, which the leader expires", async () => {
+    const node = resticOf("node");
+    s3.requests.length = 0;
+    for (let round = 0; round < 12; round += 1) {
+      writeFileSync(join(folder, "volumes/a/rows"), `row ${round}`);
+      await backUpVolume("a", node, "");
+      await pass(5);
+    }
+    process.stdout.write(`${s3.requests.length} requests\n`);
+    assert.ok(s3.requests.length < 1_000);
   });
 
   it("misses the repository within two hours, and finds it again within minutes", async () => {

@@ -7,15 +7,22 @@ export function cheapKey(file: Buffer, password: Buffer): Buffer {
   );
   const derive = (cost: { N: number; r: number; p: number }) =>
     scryptSync(password, Buffer.from(key.salt, "base64"), 64, { ...cost, maxmem: 2 ** 28 });
-  const crypt = (secret: Buffer, nonce: Buffer, text: Buffer) =>
-    createCipheriv("aes-256-ctr", secret.subarray(0, 32), nonce).update(text);
   const old = Buffer.from(key.data, "base64");
   const master = crypt(derive(key), old.subarray(0, 16), old.subarray(16, -16));
   const cost = { N: 2, r: 1, p: 1 };
-  const [secret, nonce] = [derive(cost), randomBytes(16)];
-  const text = crypt(secret, nonce, master);
-  const data = Buffer.concat([nonce, text, poly1305Aes(secret.subarray(32), nonce, text)]);
+  const data = encrypt(derive(cost), master);
   return Buffer.from(JSON.stringify({ ...key, ...cost, data: data.toString("base64") }));
+}
+
+/** Encrypts and authenticates as restic does, with a key of 64 bytes. */
+export function encrypt(secret: Buffer, plain: Buffer): Buffer {
+  const nonce = randomBytes(16);
+  const text = crypt(secret, nonce, plain);
+  return Buffer.concat([nonce, text, poly1305Aes(secret.subarray(32), nonce, text)]);
+}
+
+function crypt(secret: Buffer, nonce: Buffer, text: Buffer): Buffer {
+  return createCipheriv("aes-256-ctr", secret.subarray(0, 32), nonce).update(text);
 }
 
 function poly1305Aes(key: Buffer, nonce: Buffer, text: Buffer): Buffer {

@@ -31,6 +31,7 @@ export function backupOrderFor(
       stack: declaredOwnerOf(volume),
       confirmedMs: confirmedMs(view),
       clockAheadMs: clockAheadMs(view, nodeId),
+      parentSnapshotId: parentSnapshotOf(view, volume),
       ...(run.group && { group: run.group }),
     },
     ...(verify && { verify }),
@@ -48,6 +49,13 @@ export function keepRuleOf(view: StoreView, { labels }: Volume): string | undefi
   );
   if (isRead || view.cluster()?.repository?.status?.damage) return undefined;
   return volumeSettingsIn(labels).keep ?? "";
+}
+
+// A backup that may lack data is no basis for the next one.
+function parentSnapshotOf(view: StoreView, { backups }: Volume): string {
+  const isSuspect =
+    backups?.missing || backups?.verification?.fault || view.cluster()?.repository?.status?.damage;
+  return isSuspect ? "" : (backups?.result?.snapshotId ?? "");
 }
 
 // A node applies only a fixed count, and the leader all other rules. Older nodes would remove recent backups under a

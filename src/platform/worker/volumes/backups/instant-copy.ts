@@ -13,6 +13,7 @@ import { repeatLivePass } from "../rsync/live-passes.ts";
 import { type PassOptions, runPass, takeInventory } from "../rsync/pass.ts";
 import { roomOf } from "../rsync/room.ts";
 import { folderSender } from "../rsync/sender.ts";
+import { FullBackupNeeded } from "./scratch.ts";
 
 const shortPassMs = 1_000;
 const cloneTimeoutMs = 3_600_000;
@@ -20,8 +21,10 @@ const cloneTimeoutMs = 3_600_000;
 /** One volume of an instant. */
 export interface InstantPart {
   readonly copy: Pick<Copy, "name" | "dataPath">;
-  /** A new folder on the volume's file system. The copy is its entry `dataEntry`. */
+  /** A folder on the volume's file system. The copy is its entry `dataEntry`. */
   readonly folder: string;
+  /** Whether the folder has the placeholders of the last backup. Otherwise it does not exist yet. */
+  readonly hasPlaceholders: boolean;
 }
 
 export interface InstantCopyRequest {
@@ -69,22 +72,26 @@ export async function makeInstantCopy(
   }
 }
 
-function foldersIn(folder: string): Pick<PassOptions, "to" | "workFolder"> {
+/** Where the passes put the copy and their listings, in the folder of an `InstantPart`. */
+export function foldersIn(folder: string): Pick<PassOptions, "to" | "workFolder"> {
   return { to: join(folder, dataEntry), workFolder: join(folder, "passes") };
 }
 
-// Clones the volumes where that takes no space, and checks that the others fit.
+// Clones the volumes where that takes no space, and checks that the others fit. Placeholders need the room for a whole
+// copy too, since any file may change before the pause.
 async function makeRoom(parts: readonly InstantPart[]): Promise<void> {
   let needed = 0;
-  for (const { copy, folder } of parts) {
+  for (const { copy, folder, hasPlaceholders } of parts) {
     await mkdir(folder, { recursive: true, mode: 0o700 });
-    if (await hasReflinks(folder)) {
+    const canClone = await hasReflinks(folder);
+    if (canClone && !hasPlaceholders) {
       await clone(copy.dataPath, join(folder, dataEntry));
       continue;
     }
     needed += (await diskUsage(copy.dataPath)) || 0;
     const room = Math.max(0, roomOf(await statfs(folder)));
     if (needed <= room) continue;
+    if (canClone) throw new FullBackupNeeded("the disk only has room for a clone of the volume");
     throw new ClusterError(
       "RESOURCE_EXHAUSTED",
       `the backup needs ${formatBytes(needed)} for a copy beside the volume, but only ${formatBytes(room)} are free: make room, or keep volumes on XFS or Btrfs, where the copy shares their space`,

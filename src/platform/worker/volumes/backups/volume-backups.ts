@@ -1,20 +1,27 @@
 import { must } from "../../../../base/assert.ts";
+import { sleep } from "../../../../base/clock.ts";
 import { errorMessage } from "../../../../base/errors.ts";
+import { SnapshotCache } from "../../../../base/restic/snapshot-cache.ts";
 import type { BackupPhase } from "../../../../gen/skep/BackupPhase.ts";
 import type { BackupReport } from "../../../../gen/skep/BackupReport.ts";
 import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
 import { findProgram } from "../../../../runtime/find-program.ts";
 import type { PartDeps, PartReport, VolumePart } from "../orders/volume-part.ts";
-import { type BackUpDeps, backUp, removeScratch, scratchOf } from "./back-up.ts";
+import { type BackUpDeps, backUp } from "./back-up.ts";
+import { Baselines } from "./baselines.ts";
 import { type OrderWithBackup, orderedGroups } from "./ordered-groups.ts";
+import { removeScratch, scratchOf } from "./scratch.ts";
 
 /** Each report is a write to Raft. */
 const progressEveryMs = 2_000;
 /** A missing restic is looked for at each report, and an installed one only this often. */
 const installedLookMs = 60_000;
 const failureLengthMax = 600;
+/** Removing a million placeholders must not delay a shutdown. The next start removes the rest. */
+const cleanupWaitMs = 2_000;
+const sweepEveryMs = 1_000;
 
-type VolumeBackupsDeps = PartDeps & BackUpDeps;
+type VolumeBackupsDeps = PartDeps & Omit<BackUpDeps, "baselines" | "snapshotCache">;
 
 interface Job {
   readonly stop: AbortController;
@@ -27,21 +34,21 @@ interface Job {
 
 /** Carries out this node's BackupOrders, one group at a time, so that only its copies lie beside the volumes. */
 export class VolumeBackups implements VolumePart {
-  readonly #deps: VolumeBackupsDeps;
+  readonly #deps: PartDeps & BackUpDeps;
+  readonly #stop = new AbortController();
+  #sweeping: Promise<void> | undefined;
   readonly #jobs = new Map<string, Job>();
   #queue: Promise<void> = Promise.resolve();
   #lookAtMs = 0;
   #hasRestic = true;
 
   constructor(deps: VolumeBackupsDeps) {
-    this.#deps = deps;
+    this.#deps = { ...deps, baselines: new Baselines(deps), snapshotCache: new SnapshotCache() };
   }
 
   async start(): Promise<void> {
     await this.#lookForRestic();
-    this.#queue = removeScratch(scratchOf(this.#deps.copies)).catch((error: unknown) => {
-      this.#deps.log.warn({ err: errorMessage(error) }, "could not remove the copy of a backup");
-    });
+    this.#queue = this.#removeCopies();
   }
 
   follow(orders: readonly VolumeOrder[]): void {
@@ -65,7 +72,35 @@ export class VolumeBackups implements VolumePart {
 
   async stop(): Promise<void> {
     this.follow([]);
+    this.#stop.abort();
     await this.#queue;
+    if (this.#sweeping === undefined) return;
+    const removed = new AbortController();
+    void this.#sweeping.then(() => this.#removeCopies()).then(() => removed.abort());
+    await sleep(this.#deps.clock, cleanupWaitMs, removed.signal).catch(() => {});
+  }
+
+  async #removeCopies(): Promise<void> {
+    const { copies, baselines, log } = this.#deps;
+    try {
+      await removeScratch(scratchOf(copies));
+      await baselines.clear();
+    } catch (error) {
+      log.warn({ err: errorMessage(error) }, "could not remove the copy of a backup");
+    }
+  }
+
+  async #sweepBaselines(): Promise<void> {
+    const { baselines, clock, log } = this.#deps;
+    const { signal } = this.#stop;
+    while (!signal.aborted) {
+      try {
+        await sleep(clock, sweepEveryMs, signal);
+        await baselines.sweep();
+      } catch (error) {
+        log.debug({ err: errorMessage(error) }, "a sweep of the backups' baselines was given up");
+      }
+    }
   }
 
   #enqueue(key: string, group: readonly OrderWithBackup[]): Job {
@@ -87,6 +122,7 @@ export class VolumeBackups implements VolumePart {
     const { log, reportNow } = this.#deps;
     const { signal } = job.stop;
     if (signal.aborted) return;
+    this.#sweeping ??= this.#sweepBaselines();
     const onProgress = (phase: BackupPhase, done = 0, total = 0) =>
       this.#progress(job, phase, done, total);
     const members = group.map((first) => ({

@@ -15,6 +15,12 @@ const changesMax = 20_000;
 /** The file in the work folder that names all entries which rsync must look at. Without it, that is every entry. */
 export const changesFile = "changes";
 
+/** The file in the work folder with the source's listing from the last pass, which ran without writers. */
+export const lastListingFile = "last-listing";
+
+/** The file in the work folder with the sorted inodes of a backup's placeholders. Their second link does not count. */
+export const pinnedFile = "pinned";
+
 /**
  * Prints the listing of /data; $1 is "live" while programs may write there.
  *
@@ -32,9 +38,15 @@ find . \\( -type f -printf %s+%b -o -true \\) \\
 
 /** Records the looks of all entries of the copy in /data. The next pass uses this inventory up. */
 export const inventoryScript = `
-find . ${printLook} > /work/looks
-sort -z -S 8M -o /work/looks /work/looks
-mv /work/looks /work/inventory
+find . -printf '%i ' ${printLook} > /work/entries
+cd /work
+touch ${pinnedFile}
+sort -z -S 8M -o entries entries
+join -z -t ' ' entries ${pinnedFile} | sed -z 's/^[0-9]* //; s/^f:2:/f:1:/' > looks
+join -z -t ' ' -v 1 entries ${pinnedFile} | cut -z -d ' ' -f 2- >> looks
+sort -z -S 8M -o looks looks
+rm entries
+mv looks inventory
 `;
 
 // An unchanged record does not prove that the copy has the entry: its folder may have been elsewhere while rsync came by.
@@ -97,6 +109,8 @@ if [ -e copied ]; then ${writeChanges} fi
 if [ "$1" = live ]; then
   ${withoutRecent} listing > kept
   mv kept "known-$2"
+else
+  mv listing ${lastListingFile}
 fi
 cut -z -d : -f 1 new | tr '\\0' '\\n' >&2
 rm -f listing new paths found copied looks changed gone sort*

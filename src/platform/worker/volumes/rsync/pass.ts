@@ -11,6 +11,7 @@ import { changesFile, inventoryScript, markScript, parseSize } from "./listing.t
 import { Messages, progressOf } from "./messages.ts";
 import { receiverArguments, transportOf } from "./options.ts";
 import { checkRoom, watchRoom } from "./room.ts";
+import { runScript } from "./run-script.ts";
 import type { Sender, SendRequest } from "./sender.ts";
 import { writeTo } from "./write-to.ts";
 
@@ -82,15 +83,11 @@ export async function takeInventory({
   workFolder,
   signal,
 }: Pick<PassOptions, "to" | "workFolder" | "signal">): Promise<void> {
-  signal.throwIfAborted();
-  const script = { script: inventoryScript, args: [], onMessage: () => {} };
-  const jail = new Jail({ folder: to, access: "ro", workFolder, ...script });
-  const kill = () => jail.kill();
-  signal.addEventListener("abort", kill);
-  jail.output.resume();
-  await jail.ended; // If it has failed, there is no inventory, and the pass compares everything.
-  signal.removeEventListener("abort", kill);
-  signal.throwIfAborted();
+  const script = { script: inventoryScript, args: [], signal };
+  // If it fails, there is no inventory, and the pass compares everything.
+  await runScript({ folder: to, access: "ro", workFolder, ...script }).catch(() =>
+    signal.throwIfAborted(),
+  );
 }
 
 /** The receiver's part of a step. */

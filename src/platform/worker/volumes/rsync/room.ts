@@ -9,8 +9,13 @@ const reserveInodes = 10_000;
 const checkEveryMs = 50;
 
 /** Pure: the bytes that copies may still take. Negative when the reserve is in use. */
-export function roomOf({ bavail, blocks, bsize }: StatsFs): number {
-  return bavail * bsize - Math.min(reserveBytes, Math.floor(blocks / 20) * bsize);
+export function roomOf(space: StatsFs): number {
+  return space.bavail * space.bsize - reserveOf(space);
+}
+
+/** Pure: whether caches should give their space back: under four times the reserve, or a fifth of the inodes, is free. */
+export function isShortOfRoom(space: StatsFs): boolean {
+  return roomOf(space) < 3 * reserveOf(space) || space.ffree < space.files / 5;
 }
 
 /** Rejects when the file system of a folder becomes nearly full, or with the signal's reason. */
@@ -29,4 +34,8 @@ export async function checkRoom(folder: string): Promise<void> {
     new ClusterError("RESOURCE_EXHAUSTED", `the disk is nearly full (${left} are left)`);
   if (roomOf(space) < 0) throw nearlyFull(`${Math.floor((bavail * bsize) / 1e6)} MB`);
   if (ffree < Math.min(reserveInodes, files / 20)) throw nearlyFull(`${ffree} inodes`);
+}
+
+function reserveOf({ blocks, bsize }: StatsFs): number {
+  return Math.min(reserveBytes, Math.floor(blocks / 20) * bsize);
 }

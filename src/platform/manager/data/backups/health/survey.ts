@@ -2,9 +2,15 @@ import { sleep } from "../../../../../base/clock.ts";
 import { errorMessage } from "../../../../../base/errors.ts";
 import { failedFor } from "../../../../../base/restic/failure.ts";
 import type { Snapshot } from "../../../../../base/restic/output.ts";
+import { SnapshotCache } from "../../../../../base/restic/snapshot-cache.ts";
 import type { Volume } from "../../../../../gen/skep/Volume.ts";
 import { confirmedMs } from "../../../../../model/agreed-time.ts";
-import { backupsAmong } from "../../../../../model/backups/backup-series.ts";
+import {
+  backupsAmong,
+  hasOwnBackup,
+  seriesOf,
+  type VolumeBackup,
+} from "../../../../../model/backups/backup-series.ts";
 import { forgettable } from "../../../../../model/backups/expiry.ts";
 import { parseRetention } from "../../../../../model/backups/retention.ts";
 import { timestampMs } from "../../../../../model/time.ts";
@@ -25,9 +31,12 @@ const attemptsMax = 3;
 /** Uploads hold the lock for long, so that failure lasts only after this time. */
 const lockedMsMax = 3_600_000;
 
+type ListedBackups = readonly Pick<VolumeBackup, "id" | "timeMs">[];
+
 /** Compares the store with the snapshots that the repository has, and removes those that have expired. */
 export class Survey {
-  #listed: { key: string; snapshots: readonly Snapshot[] } | undefined;
+  #cache = new SnapshotCache();
+  #cacheKey = "";
   #failedListings = 0;
   #failedRemovals = 0;
 
@@ -40,21 +49,23 @@ export class Survey {
     // A backup that ends during the listing may be missing from it, so only those that had ended are looked for.
     const view = job.store.view();
     const swarmId = statusOf(view)?.snapshotId ?? "";
-    const lastIds = new Map([...view.all("volume")].map((one) => [one.id, lastIdOf(one)]));
+    const volumes = [...view.all("volume")];
+    const lastIds = new Map(volumes.map((volume) => [volume.id, lastIdOf(volume)]));
     const isSettled = (volume: Volume) => lastIds.get(volume.id) === lastIdOf(volume);
     const snapshots = await this.#list(job).catch((error) => this.#recordFailure(job, error));
     if (snapshots === undefined) return;
     this.#failedListings = 0;
-    const found = backupsAmong(snapshots, job.access).filter(({ isForeign }) => !isForeign);
+    const found = new Map<string, ListedBackups>();
+    for (const volume of volumes.filter(({ backups }) => backups?.result)) {
+      found.set(volume.id, backupsToCompare(snapshots, volume, job.access));
+      await sleep(job.clock, 0, job.signal);
+    }
     await commit(job, (tx) => {
       if (statusOf(tx)?.listError) writeStatus(tx, { listError: "", isGone: false });
       // A running backup may have expired the last one already.
       writeBackups(tx, (backups, volume) =>
         isSettled(volume) && backups.run === null
-          ? compared(
-              backups,
-              found.filter(({ volumeId }) => volumeId === volume.id),
-            )
+          ? compared(backups, found.get(volume.id) ?? [])
           : backups,
       );
       const isLost = swarmId !== "" && !snapshots.some(({ id }) => id.startsWith(swarmId));
@@ -67,13 +78,11 @@ export class Survey {
   }
 
   async #list({ restic, access, store, signal }: HealthJob): Promise<readonly Snapshot[]> {
-    const ids = await restic.upkeep.snapshotIds(access, { signal });
-    const key = [access.repositoryId, statusOf(store.view())?.losses, ...ids].join();
-    if (this.#listed?.key === key) return this.#listed.snapshots;
-    const snapshots = await restic.snapshots(access, [], { signal });
-    // restic passes over a snapshot that it fails to read.
-    this.#listed = snapshots.length === ids.length ? { key, snapshots } : undefined;
-    return snapshots;
+    // After a loss, all snapshots are read again, since some may no longer be readable.
+    const key = `${access.repositoryId} ${statusOf(store.view())?.losses}`;
+    if (key !== this.#cacheKey) this.#cache = new SnapshotCache();
+    this.#cacheKey = key;
+    return await this.#cache.poll(restic, access, { signal });
   }
 
   async #recordFailure(job: HealthJob, error: unknown): Promise<undefined> {
@@ -130,6 +139,18 @@ export class Survey {
       }),
     );
   }
+}
+
+// A volume's history matters only if the backup that the store names is missing.
+function backupsToCompare(
+  snapshots: readonly Snapshot[],
+  volume: Volume,
+  access: HealthJob["access"],
+): ListedBackups {
+  const id = lastIdOf(volume);
+  return hasOwnBackup(snapshots, access.host, id)
+    ? [{ id, timeMs: timestampMs(volume.backups?.result?.at) }]
+    : backupsAmong(seriesOf(snapshots, volume.id), access).filter(({ isForeign }) => !isForeign);
 }
 
 function lastIdOf({ backups }: Volume): string {

@@ -172,6 +172,18 @@ table(
   },
   {
     "lets old backups expire": [[{ run }, aHolder(1)], having({ backup: { keep: "7" } })],
+    "names the last backup as the parent": [
+      [{ run, result: { snapshotId: "s" } }, aHolder(1)],
+      having({ backup: { parentSnapshotId: "s" } }),
+    ],
+    "names no parent after a loss": [
+      [{ run, result: { snapshotId: "s" }, missing: {} }, aHolder(1)],
+      having({ backup: { parentSnapshotId: "" } }),
+    ],
+    "names no parent after a failed verification": [
+      [{ run, result: { snapshotId: "s" }, verification: { fault: "differs" } }, aHolder(1)],
+      having({ backup: { parentSnapshotId: "" } }),
+    ],
     "lets none expire on an older node": [
       [{ run }, aHost(1, { features: [] })],
       having({ backup: { keep: "" } }),

@@ -1,0 +1,49 @@
+import type { ResticAccess } from "./access.ts";
+import { byTime, type Snapshot } from "./output.ts";
+import type { Restic } from "./restic.ts";
+import type { CallOptions } from "./runner.ts";
+
+/** restic searches all ids for each that it is given, so with more new snapshots all are read again. */
+const readByIdMax = 200;
+/** Reading this many snapshots costs about as much as starting restic once more to list their ids. */
+const worthCachingMin = 2_000;
+
+type Lister = Pick<Restic, "snapshots" | "upkeep">;
+
+/**
+ * Lists the snapshots of a repository, oldest first, and reads only those that are new since the last call. An entry
+ * cannot become stale, because its id is the hash of its content.
+ */
+export class SnapshotCache {
+  #snapshots: readonly Snapshot[] = [];
+
+  /** For callers that expect a change. A small repository is simply read again. */
+  async list(
+    restic: Lister,
+    access: ResticAccess,
+    call: CallOptions,
+  ): Promise<readonly Snapshot[]> {
+    if (this.#snapshots.length >= worthCachingMin) return await this.poll(restic, access, call);
+    this.#snapshots = await restic.snapshots(access, [], call);
+    return this.#snapshots;
+  }
+
+  /** Compares the ids first, and returns the same array as before if they have not changed. */
+  async poll(
+    restic: Lister,
+    access: ResticAccess,
+    call: CallOptions,
+  ): Promise<readonly Snapshot[]> {
+    const unread = new Set(await restic.upkeep.snapshotIds(access, call));
+    const remaining = this.#snapshots.filter(({ id }) => unread.delete(id));
+    if (unread.size === 0) {
+      if (remaining.length < this.#snapshots.length) this.#snapshots = remaining;
+    } else if (remaining.length < worthCachingMin || unread.size > readByIdMax) {
+      this.#snapshots = await restic.snapshots(access, [], call);
+    } else {
+      const added = await restic.snapshots(access, [], call, [...unread]);
+      this.#snapshots = remaining.concat(added).sort(byTime);
+    }
+    return this.#snapshots;
+  }
+}

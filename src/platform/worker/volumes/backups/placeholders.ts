@@ -1,0 +1,114 @@
+import { createReadStream, existsSync } from "node:fs";
+import { link, truncate, unlink } from "node:fs/promises";
+import { join } from "node:path";
+import { readBootId } from "../../../../base/kernel/boot-id.ts";
+import { lastListingFile, pinnedFile } from "../rsync/listing.ts";
+import { runScript } from "../rsync/run-script.ts";
+import { foldersIn } from "./instant-copy.ts";
+
+// After a backup, each file of its scratch copy becomes a placeholder: a hole with the same inode, size and mtime. In
+// the next backup rsync skips it, and restic takes its content from the parent snapshot.
+//
+// Each placeholder has a second hard link, its pin, in the work folder. A pass unlinks a changed file that has several
+// links, and the pin prevents the reuse of its inode number. So a changed file always gets an inode that the parent
+// snapshot does not have, and restic reads it even if its size and mtime are the same.
+
+const blockBytes = 512;
+
+/** Writes the records "INODE LINKS SIZE PATH" of the copy's regular files to `files`, and enters the work folder. */
+const listFiles = `
+find . -type f -printf '%i %n %s %p\\0' > /work/files
+cd /work
+sort -z -S 8M -o files files
+`;
+
+const listPins = `
+find /work/pins -type f -printf '%f\\0' > /work/${pinnedFile}
+sort -z -S 8M -o /work/${pinnedFile} /work/${pinnedFile}
+`;
+
+// Prints the number of placeholders, and the blocks of the volume. Those of files come from the listing of the volume,
+// because placeholders have none.
+const measureScript = `
+${listFiles}
+touch ${pinnedFile}
+join -z -t ' ' files ${pinnedFile} | tr -cd '\\0' | wc -c
+{
+  sed -zEn 's/^[0-9]+[+]([0-9]+:[0-9]+):.*/\\1/p' ${lastListingFile} | sort -zu -S 8M | cut -z -d : -f 1 | tr '\\0' '\\n'
+  find /data ! -type f -printf '%b\\n'
+} | sort -S 8M | uniq -c | {
+  sum=0
+  while read -r count blocks; do sum=$((sum + count * blocks)); done
+  echo "$sum"
+}
+`;
+
+// Drops the pins of replaced files, and of those into which rsync has written (one block may hold attributes). Then it
+// empties all files without a pin. Their mtimes are saved in `times`, because Node cannot set nanoseconds.
+const emptyScript = `
+mkdir -p /work/pins /work/times
+find /work/pins -type f \\( -links 1 -delete -o -printf '%b %p\\0' \\) | sed -zEn 's/^[0-9]{2,} //p' | xargs -0r rm
+${listPins}
+${listFiles}
+join -z -t ' ' -v 1 files ${pinnedFile} > emptied
+cd /data
+sed -zEn 's/^[0-9]+ 1 [0-9]+ //p' /work/emptied | xargs -0r cp --parents --attributes-only --preserve=timestamps -t /work/times
+cut -z -d ' ' -f 4- /work/emptied | xargs -0r truncate -s 0
+`;
+
+// A record proves that the snapshot has a file's content only if the last pass has seen it too. $1 is the boot id.
+const finishScript = `
+cp -RT --attributes-only --preserve=timestamps /work/times /data
+${listPins}
+cd /work
+comm -z -12 "known-$1" ${lastListingFile} > confirmed
+mv confirmed "known-$1"
+rm -rf times files emptied ${lastListingFile}
+`;
+
+/** After the last pass: the number of placeholders in a scratch copy, and the disk space of the volume that it shows. */
+export async function measureCopy(
+  folder: string,
+  signal: AbortSignal,
+): Promise<{ placeholders: number; diskBytes: number }> {
+  const [placeholders, blocks] = (await runIn(folder, measureScript, signal)).split("\n");
+  return { placeholders: Number(placeholders), diskBytes: Number(blocks) * blockBytes };
+}
+
+/** Frees the content of a scratch copy that restic has saved. After a failure, the copy must be removed. */
+export async function replaceWithPlaceholders(folder: string, signal: AbortSignal): Promise<void> {
+  const { to, workFolder } = foldersIn(folder);
+  await runIn(folder, emptyScript, signal);
+  for await (const record of recordsOf(join(workFolder, "emptied"))) {
+    signal.throwIfAborted();
+    const [inode = "", links, size, ...words] = record.split(" ");
+    // The path leads through no symbolic link: `find` follows none, and no container can reach the copy.
+    const path = Buffer.concat([Buffer.from(`${to}/`), Buffer.from(words.join(" "), "latin1")]);
+    const pin = join(workFolder, "pins", inode);
+    if (links === "1") {
+      await link(path, pin);
+      if (size !== "0") await truncate(pin, Number(size));
+    } else {
+      // A hard-linked file is copied each time, since rsync could link a name that restic does not know to a placeholder.
+      if (!existsSync(pin)) await link(path, pin);
+      await unlink(path);
+    }
+  }
+  await runIn(folder, finishScript, signal);
+}
+
+async function runIn(folder: string, script: string, signal: AbortSignal): Promise<string> {
+  const { to, workFolder } = foldersIn(folder);
+  const args = [await readBootId()];
+  return await runScript({ folder: to, workFolder, access: "rw", script, args, signal });
+}
+
+// File names need not be UTF-8, and Latin-1 preserves every byte.
+async function* recordsOf(file: string): AsyncGenerator<string> {
+  let rest = "";
+  for await (const chunk of createReadStream(file, "latin1")) {
+    const records = `${rest}${chunk}`.split("\0");
+    rest = records.pop() ?? "";
+    yield* records;
+  }
+}
