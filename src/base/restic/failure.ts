@@ -20,7 +20,7 @@ export type Reason =
 interface Kind {
   readonly code: ErrorCode;
   /** What restic 0.14 to 0.18 and ssh print. Only the later versions have exit codes for some of these. */
-  readonly sign?: RegExp;
+  readonly pattern?: RegExp;
   readonly text: (location: string) => string;
 }
 
@@ -28,7 +28,7 @@ interface Kind {
 const kinds: Readonly<Record<Reason, Kind>> = {
   "no-program": {
     code: "FAILED_PRECONDITION",
-    sign: /exec: .*: not found|executable file not found/,
+    pattern: /exec: .*: not found|executable file not found/,
     text: (at) =>
       at.startsWith("sftp:")
         ? 'restic or ssh is not installed: run "apt install restic openssh-client"'
@@ -36,41 +36,44 @@ const kinds: Readonly<Record<Reason, Kind>> = {
   },
   password: {
     code: "INVALID_ARGUMENT",
-    sign: /wrong password|empty password/,
+    pattern: /wrong password|empty password/,
     text: (at) =>
       `the password does not open the repository ${at}: give the one that it was made with`,
   },
   "host-key": {
     code: "FAILED_PRECONDITION",
-    sign: /Host key verification failed/,
+    pattern: /Host key verification failed/,
     text: (at) =>
       `the server of the repository ${at} does not have the given host key: compare it with /etc/ssh/ssh_host_*_key.pub on the server`,
   },
   locked: {
     code: "UNAVAILABLE",
-    sign: /repository is already locked/,
+    pattern: /repository is already locked/,
     text: (at) =>
       `the repository ${at} is locked by another restic: try again later; the lock of a dead host ends after 30 minutes`,
   },
   full: {
     code: "RESOURCE_EXHAUSTED",
-    sign: /no space left on device|quota exceeded/i,
+    pattern: /no space left on device|quota exceeded/i,
     text: (at) => `the disk of this node or of the repository ${at} is full: make room`,
   },
   denied: {
     code: "FAILED_PRECONDITION",
-    sign: /permission denied|access ?denied|access key id|signature we calculated|SignatureDoesNotMatch|InvalidAccessKeyId|read-only file system|Load key/i,
+    pattern:
+      /permission denied|access ?denied|access key id|signature we calculated|SignatureDoesNotMatch|InvalidAccessKeyId|read-only file system|Load key/i,
     text: (at) => `access to the repository ${at} is denied: check its keys and their rights`,
   },
   unreachable: {
     code: "UNAVAILABLE",
-    sign: /dial tcp|connection (refused|reset|timed out|lost|closed)|no route to host|network is unreachable|no such host|resolve hostname|i\/o timeout|x509:|tls:|HTTP response to HTTPS|unable to start the sftp session/i,
+    pattern:
+      /dial tcp|connection (refused|reset|timed out|lost|closed)|no route to host|network is unreachable|no such host|resolve hostname|i\/o timeout|x509:|tls:|HTTP response to HTTPS|unable to start the sftp session/i,
     text: (at) =>
       `the repository ${at} cannot be reached: check its address, its server and the network`,
   },
   missing: {
     code: "NOT_FOUND",
-    sign: /(repository|bucket) does not exist|unable to open config file.*(no such file|does not exist)/,
+    pattern:
+      /(repository|bucket) does not exist|unable to open config file.*(no such file|does not exist)/,
     text: (at) =>
       `there is no repository at ${at}: ${at.startsWith("/") ? "the same shared folder must be mounted there on every node" : "check the location"}`,
   },
@@ -81,12 +84,13 @@ const kinds: Readonly<Record<Reason, Kind>> = {
   },
   "no-snapshot": {
     code: "NOT_FOUND",
-    sign: /no matching ID found|failed to find snapshot|invalid id/,
+    pattern: /no matching ID found|failed to find snapshot|invalid id/,
     text: (at) => `the repository ${at} does not have this snapshot: list the backups again`,
   },
   damaged: {
     code: "DATA_LOSS",
-    sign: /ciphertext verification failed|invalid data returned|not found in (repository|index)|hash (does not match|mismatch)|wrong data returned|is damaged|file is too short|(Load\(<|StreamPack|ReadFull).*(no such file|does not exist|EOF)|Unknown blob|blob <\S+> not found/i,
+    pattern:
+      /ciphertext verification failed|invalid data returned|not found in (repository|index)|hash (does not match|mismatch)|wrong data returned|is damaged|file is too short|(Load\(<|StreamPack|ReadFull).*(no such file|does not exist|EOF)|Unknown blob|blob <\S+> not found/i,
     text: (at) =>
       `data in the repository ${at} is damaged: use another snapshot, and run "skep swarm repository repair"`,
   },
@@ -107,8 +111,8 @@ export function explainExit(
   otherwise: Reason = "unknown",
 ): ClusterError {
   const lines = exit.errors.split("\n").filter((line) => line.trim() !== "");
-  for (const [reason, { sign }] of Object.entries(kinds)) {
-    const line = lines.findLast((one) => sign?.test(withoutPaths(one, location)));
+  for (const [reason, { pattern }] of Object.entries(kinds)) {
+    const line = lines.findLast((candidate) => pattern?.test(withoutPaths(candidate, location)));
     if (line !== undefined) return resticError(reason as Reason, location, line);
   }
   // restic 0.18 retries whatever the server answers, and when it is stopped it says only that it was cancelled.

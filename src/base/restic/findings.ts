@@ -24,11 +24,13 @@ const textLengthMax = 200;
 
 /** Pure: the findings after one more line of the standard error. A server that fails to answer is no finding. */
 export function withLine(before: Findings | undefined, line: string): Findings | undefined {
-  if (![wrongIndex, changedPack, changedSnapshot, missingData].some((sign) => sign.test(line))) {
+  if (
+    ![wrongIndex, changedPack, changedSnapshot, missingData].some((pattern) => pattern.test(line))
+  ) {
     return before;
   }
-  const add = (known: readonly string[] | undefined, sign: RegExp): string[] => {
-    const ids = sign.exec(line)?.slice(1).filter(Boolean) ?? [];
+  const add = (known: readonly string[] | undefined, pattern: RegExp): string[] => {
+    const ids = pattern.exec(line)?.slice(1).filter(Boolean) ?? [];
     return [...new Set([...(known ?? []), ...ids])].slice(0, filesMax);
   };
   return {

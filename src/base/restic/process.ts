@@ -23,7 +23,7 @@ export interface Command {
 }
 
 /** Where and how a command runs. */
-export interface Surroundings {
+export interface RunContext {
   /** Holds restic's cache and temporary files, which are encrypted. */
   readonly folder: string;
   readonly program: string;
@@ -71,7 +71,7 @@ const script = [
 export async function runRestic(
   access: ResticAccess,
   command: Command,
-  { folder, program, lockName, proxies, clock, signal }: Surroundings,
+  { folder, program, lockName, proxies, clock, signal }: RunContext,
 ): Promise<Exit> {
   signal.throwIfAborted();
   const files = filesOf(access, command);

@@ -42,7 +42,7 @@ export interface CallOptions {
 
 const lockPauses = { initialMs: 750, maxMs: 45_000 };
 /** A command is ended when the repository has failed to answer so many times in a row. */
-const silencesMax = 2;
+const failedProbesMax = 2;
 /** For how long an answer of the repository spares the commands that follow from asking again. */
 const confirmedForMs = 60_000;
 
@@ -138,7 +138,7 @@ export class Runner {
     const untilMs = this.#clock.monotonic() + (call.lockWaitMs ?? lockExpiryMs + 5 * 60_000);
     const leftMs = () => untilMs - this.#clock.monotonic();
     await this.removeOwnLocks(access, call.signal);
-    return await retry(() => this.#recorded(access, command, call.signal), {
+    return await retry(() => this.#runWithLockRecord(access, command, call.signal), {
       when: (error, failures) => failedFor(error, "locked") && (failures === 1 || leftMs() > 0),
       onRetry: async () => {
         call.onLocked?.();
@@ -172,7 +172,7 @@ export class Runner {
   async #locks(access: ResticAccess, signal: AbortSignal): Promise<Lock[]> {
     const ids = parseIds(await this.briefly(access, ["list", "locks", "--no-lock"], signal));
     for (const id of this.#seenLocks.keys()) if (!ids.includes(id)) this.#seenLocks.delete(id);
-    for (const id of ids.filter((one) => !this.#seenLocks.get(one)?.hostname)) {
+    for (const id of ids.filter((lockId) => !this.#seenLocks.get(lockId)?.hostname)) {
       // Its command may have ended meanwhile.
       const json = await this.briefly(access, ["cat", "lock", id, "--no-lock"], signal).catch(
         () => "",
@@ -188,7 +188,11 @@ export class Runner {
     }));
   }
 
-  async #recorded(access: ResticAccess, command: Command, signal: AbortSignal): Promise<Exit> {
+  async #runWithLockRecord(
+    access: ResticAccess,
+    command: Command,
+    signal: AbortSignal,
+  ): Promise<Exit> {
     const name = this.#newLockName();
     const file = join(await this.#folder("locks"), name);
     this.#running.add(name);
@@ -208,16 +212,16 @@ export class Runner {
   // restic retries for up to 15 minutes, and waits for ever on a connection that stays silent.
   async #watch(access: ResticAccess, signal: AbortSignal): Promise<never> {
     let askedAtMs = this.#clock.monotonic();
-    for (let silences = 0; ; ) {
-      const waitedMs = silences > 0 ? this.#clock.monotonic() - askedAtMs : 0;
+    for (let failedProbes = 0; ; ) {
+      const waitedMs = failedProbes > 0 ? this.#clock.monotonic() - askedAtMs : 0;
       await sleep(this.#clock, Math.max(0, this.#options.answerMs - waitedMs), signal);
       askedAtMs = this.#clock.monotonic();
       try {
         await this.identify(access, signal);
-        silences = 0;
+        failedProbes = 0;
       } catch (error) {
-        silences += 1;
-        if (silences >= silencesMax) throw error;
+        failedProbes += 1;
+        if (failedProbes >= failedProbesMax) throw error;
       }
     }
   }

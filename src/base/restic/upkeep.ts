@@ -110,7 +110,7 @@ export class Upkeep {
     call: CallOptions,
   ): Promise<string[]> {
     if (ids.length === 0) return [];
-    if (ids.length <= snapshotsAtOnceMax && (await this.#areWhole(access, ids, call))) return [];
+    if (ids.length <= snapshotsAtOnceMax && (await this.#areComplete(access, ids, call))) return [];
     if (ids.length === 1) return [...ids];
     const half = Math.ceil(ids.length / 2);
     return [
@@ -119,7 +119,7 @@ export class Upkeep {
     ];
   }
 
-  async #areWhole(
+  async #areComplete(
     access: ResticAccess,
     ids: readonly string[],
     call: CallOptions,

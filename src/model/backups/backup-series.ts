@@ -14,7 +14,7 @@ const volumeTag = "skep-volume";
 export const dataEntry = "_data";
 
 /** A complete backup of a volume. */
-export interface VolumeBackup extends BackupFacts {
+export interface VolumeBackup extends BackupReceipt {
   /** restic's id of the snapshot with the data. */
   readonly id: string;
   readonly volumeId: string;
@@ -28,7 +28,7 @@ export interface VolumeBackup extends BackupFacts {
 }
 
 /** What a receipt says. */
-export interface BackupFacts {
+export interface BackupReceipt {
   readonly hostname: string;
   /** The length of all files, with their holes. */
   readonly sizeBytes: number;
@@ -59,11 +59,11 @@ export function dataTags(volumeId: string, pair: string): string[] {
   return [...seriesTags(volumeId), `pair=${pair}`];
 }
 
-export function receiptTags(volumeId: string, pair: string, facts: BackupFacts): string[] {
-  const node = facts.hostname.replaceAll(/[^\w.-]/g, "_");
-  const sizes = [`size=${facts.sizeBytes}`, `disk=${facts.diskBytes}`];
-  const companions = facts.companions.map((id) => `with=${id}`);
-  const stack = facts.stack ? [`stack=${facts.stack.replaceAll(/[^\w.-]/g, "?")}`] : [];
+export function receiptTags(volumeId: string, pair: string, receipt: BackupReceipt): string[] {
+  const node = receipt.hostname.replaceAll(/[^\w.-]/g, "_");
+  const sizes = [`size=${receipt.sizeBytes}`, `disk=${receipt.diskBytes}`];
+  const companions = receipt.companions.map((id) => `with=${id}`);
+  const stack = receipt.stack ? [`stack=${receipt.stack.replaceAll(/[^\w.-]/g, "?")}`] : [];
   return [
     ...dataTags(volumeId, pair),
     receiptTag,
@@ -112,11 +112,11 @@ export function chooseBackup(
   { id, atMs }: BackupChoice,
 ): VolumeBackup {
   const own = backups.filter(({ isForeign }) => !isForeign);
-  const fitting =
+  const matching =
     id === undefined
       ? own.filter(({ timeMs }) => timeMs <= (atMs ?? Infinity)).slice(-1)
       : backups.filter((backup) => backup.id.startsWith(id));
-  const [found, other] = fitting;
+  const [found, other] = matching;
   if (other !== undefined) {
     const text = `several backups of volume ${volumeId} begin with ${id}: give more digits`;
     throw invalidArgument(text);

@@ -10,15 +10,15 @@ export function chooseBackupSet(
   all: readonly VolumeBackup[],
   choice: BackupChoice,
 ): [VolumeBackup, ...VolumeBackup[]] {
-  const byKey = new Map(all.map((one) => [`${one.pair} ${one.volumeId}`, one]));
+  const byKey = new Map(all.map((backup) => [`${backup.pair} ${backup.volumeId}`, backup]));
   const missingFrom = ({ pair, companions }: VolumeBackup) =>
     companions.find((id) => !byKey.has(`${pair} ${id}`));
-  const own = all.filter((one) => one.volumeId === volumeId);
-  const isEarly = ({ timeMs, isForeign }: VolumeBackup) =>
+  const own = all.filter((backup) => backup.volumeId === volumeId);
+  const isEligible = ({ timeMs, isForeign }: VolumeBackup) =>
     !isForeign && timeMs <= (choice.atMs ?? Infinity);
-  const whole = own.filter((one) => isEarly(one) && missingFrom(one) === undefined);
-  const byTime = choice.id === undefined && whole.length > 0;
-  const backup = chooseBackup(volumeId, byTime ? whole : own, choice);
+  const complete = own.filter((backup) => isEligible(backup) && missingFrom(backup) === undefined);
+  const byTime = choice.id === undefined && complete.length > 0;
+  const backup = chooseBackup(volumeId, byTime ? complete : own, choice);
   const missing = missingFrom(backup);
   if (missing !== undefined) {
     throw new ClusterError(

@@ -9,7 +9,7 @@ export function counterpartOf(
 ): string | undefined {
   if (source === target) return companion;
   const at = [...source].findIndex(
-    (sign, index) => "_-.".includes(sign) && target.endsWith(source.slice(index)),
+    (character, index) => "_-.".includes(character) && target.endsWith(source.slice(index)),
   );
   if (at < 0 || !companion.startsWith(source.slice(0, at + 1))) return undefined;
   return target.slice(0, at - source.length) + companion.slice(at);

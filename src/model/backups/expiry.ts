@@ -51,14 +51,17 @@ export function snapshotsToForget(
   chosen: { readonly host: string; readonly volumeId: string; readonly pairs: ReadonlySet<string> },
 ): string[] {
   const series = snapshots.filter(
-    (one) =>
-      one.host === chosen.host &&
-      tagOf(one, "volume") === chosen.volumeId &&
-      tagOf(one, "pair") !== "",
+    (snapshot) =>
+      snapshot.host === chosen.host &&
+      tagOf(snapshot, "volume") === chosen.volumeId &&
+      tagOf(snapshot, "pair") !== "",
   );
   const complete = new Set(pairsOf(series).map(({ data }) => tagOf(data, "pair")));
   return series
-    .filter((one) => chosen.pairs.has(tagOf(one, "pair")) || !complete.has(tagOf(one, "pair")))
+    .filter(
+      (snapshot) =>
+        chosen.pairs.has(tagOf(snapshot, "pair")) || !complete.has(tagOf(snapshot, "pair")),
+    )
     .map(({ id }) => id);
 }
 

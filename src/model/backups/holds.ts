@@ -13,7 +13,7 @@ export interface Content {
 }
 
 const heldMs = 30 * 86_400_000;
-/** Of more holds on one volume, the oldest half and the newest half stay. */
+/** If a volume has more holds, those in the middle are dropped, so that the oldest and the newest stay. */
 const holdsMax = 100;
 
 /** Pure: the tags for the receipt of a new backup. `own` are the snapshots of this swarm. */
@@ -22,7 +22,7 @@ export function holdTags(
   next: Content & { readonly volumeId: string; readonly timeMs: number },
   confirmedMs: number,
 ): string[] {
-  const series = own.filter((one) => tagOf(one, "volume") === next.volumeId);
+  const series = own.filter((snapshot) => tagOf(snapshot, "volume") === next.volumeId);
   const holds = holdsAmong(series);
   const last = pairsOf(series).at(-1)?.receipt;
   const isReplaced = last !== undefined && tagOf(last, "data") !== next.dataId;
@@ -44,7 +44,9 @@ export function holdsAmong(own: readonly Snapshot[]): Map<string, number> {
     lastOf.set(tagOf(receipt, "volume"), receipt);
     // A receipt without this tag is from an older node, which writes no holds.
     if (last && tagOf(receipt, "bytes") === "") {
-      const [before = 0, after = 0] = [last, receipt].map((one) => Number(tagOf(one, "disk")));
+      const [before = 0, after = 0] = [last, receipt].map((snapshot) =>
+        Number(tagOf(snapshot, "disk")),
+      );
       if (hasCollapsed(before, after)) holds.set(tagOf(last, "pair"), receipt.timeMs + heldMs);
     }
     for (const [pair = "", until] of tagsOf(receipt, "hold").map((tag) => tag.split(":"))) {

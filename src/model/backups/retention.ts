@@ -16,7 +16,7 @@ const periods = {
 
 type Period = keyof typeof periods;
 
-/** For each kind of period, of how many the newest backup is kept. Periods without a backup do not count. */
+/** A count for each rule: daily=7 retains the newest backup of each of 7 days. Periods without a backup do not count. */
 export type Retention = ReadonlyMap<Period, number>;
 
 /** Pure: reads "all", "14" or "last=3 daily=7", also with commas; undefined for other text. */

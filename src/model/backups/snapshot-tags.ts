@@ -28,8 +28,8 @@ export function orderOf(snapshot: Snapshot): number {
 /** Pure: the tag that puts a new backup after all others of its volume, whatever the clocks have said. */
 export function orderTag(snapshots: readonly Snapshot[], volumeId: string, timeMs: number): string {
   const order = snapshots
-    .filter((one) => tagOf(one, "volume") === volumeId)
-    .reduce((most, one) => Math.max(most, orderOf(one) + 1), timeMs);
+    .filter((snapshot) => tagOf(snapshot, "volume") === volumeId)
+    .reduce((highest, snapshot) => Math.max(highest, orderOf(snapshot) + 1), timeMs);
   return `order=${order}`;
 }
 

@@ -15,7 +15,7 @@ export const backupReconciler: Reconciler = {
   keysOf(event, view) {
     if (event.table === "volume") {
       // The other volumes of its task may be waiting for it.
-      const nodeIds = [event.object, event.previous].map((one) => one?.home?.nodeId);
+      const nodeIds = [event.object, event.previous].map((volume) => volume?.home?.nodeId);
       return [event.object.id, ...keysOf(view, ({ home }) => nodeIds.includes(home?.nodeId))];
     }
     if (event.table === "service" || event.table === "cluster") return keysOf(view, () => true);
@@ -42,8 +42,10 @@ function write(tx: Transaction, volumes: readonly Volume[]): void {
   for (const volume of volumes) tx.update("volume", volume);
 }
 
-function keysOf(view: StoreView, fits: (volume: Volume) => boolean): string[] {
+function keysOf(view: StoreView, matches: (volume: Volume) => boolean): string[] {
   const isActive = ({ labels, backups }: Volume) =>
     Boolean(backups?.run || backups?.requestedId || backups?.missing || hasBackupSchedule(labels));
-  return [...view.all("volume")].filter((one) => isActive(one) && fits(one)).map(({ id }) => id);
+  return [...view.all("volume")]
+    .filter((volume) => isActive(volume) && matches(volume))
+    .map(({ id }) => id);
 }

@@ -41,13 +41,13 @@ export function planBackup(
   { nowMs, newId }: TransferContext,
 ): VolumeBackups | undefined {
   const backups = volume.backups ?? noBackups;
-  if (backups.run !== null) return follow(view, volume, backups.run, nowMs);
+  if (backups.run !== null) return followRun(view, volume, backups.run, nowMs);
   if (backups.requestedId === "" && (dueMsOf(view, volume, nowMs) ?? Infinity) > nowMs)
     return undefined;
-  const obstacle = backupObstacle(view, volume);
-  if (obstacle?.passes && (backups.requestedId === "" || volume.home !== null)) return undefined;
+  const blocker = backupObstacle(view, volume);
+  if (blocker?.passes && (backups.requestedId === "" || volume.home !== null)) return undefined;
   const tried = { ...backups, requestedId: "", triedAt: toTimestamp(nowMs) };
-  if (obstacle !== undefined) return failed(tried, obstacle.reason, nowMs);
+  if (blocker !== undefined) return failed(tried, blocker.reason, nowMs);
   return {
     ...tried,
     run: { ...runOf(volume, backups.requestedId || newId()), ...markIfUnused(view, volume) },
@@ -93,7 +93,7 @@ export function reportOf(view: StoreView, run: BackupRun): BackupReport | undefi
   return inventoryOf(view.get("node", run.nodeId))?.backups.find(({ id }) => id === run.id);
 }
 
-function follow(
+function followRun(
   view: StoreView,
   volume: Volume,
   run: BackupRun,
@@ -102,7 +102,7 @@ function follow(
   const ended = { ...(volume.backups ?? noBackups), run: null };
   const node = view.get("node", run.nodeId);
   const report = reportOf(view, run);
-  if (report?.result) return succeeded(volume, report.result, nowMs);
+  if (report?.result) return withSuccess(volume, report.result, nowMs);
   if (node === undefined) return failed(ended, "its node was removed from the swarm", nowMs);
   const host = hostnameOf(node);
   if (report?.failure) return failed(ended, `node ${host}: ${report.failure}`, nowMs);
@@ -122,7 +122,7 @@ function follow(
     : failed(ended, "its data was replaced or removed before it was copied", nowMs);
 }
 
-function succeeded(
+function withSuccess(
   { backups, labels }: Volume,
   result: BackupResult,
   nowMs: number,

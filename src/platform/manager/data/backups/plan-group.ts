@@ -20,7 +20,7 @@ export function planGroup(view: StoreView, volume: Volume, context: TransferCont
   const backups = planBackup(view, volume, context);
   const before = volume.backups ?? noBackups;
   if (backups === undefined) {
-    if (!before.run?.group || isWhole(view, before.run.group)) return [];
+    if (!before.run?.group || isComplete(view, before.run.group)) return [];
     const requestedId = before.requestedId || before.run.id;
     return [{ ...volume, backups: { ...before, run: null, requestedId } }];
   }
@@ -28,10 +28,10 @@ export function planGroup(view: StoreView, volume: Volume, context: TransferCont
   const others = run === null ? [] : savedWith(view, volume, run);
   if (run === null || others.length === 0) return [{ ...volume, backups }];
   for (const other of others) {
-    const obstacle = backupObstacle(view, other);
-    if (other.backups?.run || obstacle?.passes) return [];
-    if (obstacle === undefined) continue;
-    const reason = `volume ${other.id} must be saved with it, but ${obstacle.reason}`;
+    const blocker = backupObstacle(view, other);
+    if (other.backups?.run || blocker?.passes) return [];
+    if (blocker === undefined) continue;
+    const reason = `volume ${other.id} must be saved with it, but ${blocker.reason}`;
     return [{ ...volume, backups: failed({ ...backups, run: null }, reason, context.nowMs) }];
   }
   const group = { id: context.newId(), volumeIds: [volume, ...others].map(({ id }) => id) };
@@ -55,6 +55,8 @@ function savedWith(view: StoreView, volume: Volume, { nodeId }: BackupRun): Volu
 }
 
 // The node gives up a group of which one order has ended, so the others must begin again.
-function isWhole(view: StoreView, { id, volumeIds }: BackupGroup): boolean {
-  return volumeIds.every((one) => view.get("volume", one)?.backups?.run?.group?.id === id);
+function isComplete(view: StoreView, { id, volumeIds }: BackupGroup): boolean {
+  return volumeIds.every(
+    (volumeId) => view.get("volume", volumeId)?.backups?.run?.group?.id === id,
+  );
 }

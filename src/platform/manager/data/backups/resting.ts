@@ -8,18 +8,18 @@ import { tasksNaming } from "../volumes/volume-tasks.ts";
 
 // A volume that nothing uses gets one more backup, with its last writes. Further ones would push out the older backups.
 
-/** Pure: whether the last backup has all that an unused volume contains, so that its schedule rests. */
+/** Pure: whether the last backup has all that an unused volume contains, so that its schedule is suspended. */
 export function isResting(volume: Volume): boolean {
   const { backups } = volume;
   return backups?.unusedState === stateOf(volume) && backups.failures === 0 && !backups.missing;
 }
 
-/** Pure: the mark of a backup that begins now. */
+/** Pure: for a backup that begins now, the volume's copy and generation if nothing uses it. */
 export function markIfUnused(view: StoreView, volume: Volume): Pick<BackupRun, "unusedState"> {
   return isUsed(view, volume) ? {} : { unusedState: stateOf(volume) };
 }
 
-/** Pure: the state without its marks, if the volume has some and is used again. */
+/** Pure: the state with `unusedState` cleared, once the volume is used again; undefined if nothing changes. */
 export function woken(view: StoreView, volume: Volume): VolumeBackups | undefined {
   const { backups } = volume;
   if (!backups || !(backups.unusedState || backups.run?.unusedState) || !isUsed(view, volume))

@@ -23,9 +23,9 @@ export interface ClusterSnapshot {
 const dayMs = 86_400_000;
 
 /** Pure: the tags of a new snapshot. */
-export function tagsOf(facts: Pick<ClusterSnapshot, "clusterId" | "manager" | "index">): string[] {
-  const manager = facts.manager.replaceAll(/[^\w.-]/g, "");
-  return [clusterTag, `cluster=${facts.clusterId}`, `manager=${manager}`, `index=${facts.index}`];
+export function tagsOf(backup: Pick<ClusterSnapshot, "clusterId" | "manager" | "index">): string[] {
+  const manager = backup.manager.replaceAll(/[^\w.-]/g, "");
+  return [clusterTag, `cluster=${backup.clusterId}`, `manager=${manager}`, `index=${backup.index}`];
 }
 
 /** Pure: the backups of clusters among the snapshots. Those of one host are together, oldest first. */
@@ -34,7 +34,7 @@ export function clusterSnapshots(snapshots: readonly Snapshot[]): ClusterSnapsho
     .filter(({ tags }) => tags.includes(clusterTag))
     .map(({ id, timeMs, host, tags }) => {
       const tag = (name: string): string =>
-        tags.find((one) => one.startsWith(`${name}=`))?.slice(name.length + 1) ?? "";
+        tags.find((text) => text.startsWith(`${name}=`))?.slice(name.length + 1) ?? "";
       const index = Number(tag("index")) || 0;
       return { id, timeMs, host, clusterId: tag("cluster"), manager: tag("manager"), index };
     })
@@ -55,9 +55,9 @@ export function expiredSnapshots(
     const day = Math.floor(timeMs / dayMs);
     if (!lastOfDay.has(day) && lastOfDay.size < keepDays) lastOfDay.set(day, id);
   }
-  const kept = new Set(lastOfDay.values());
+  const retained = new Set(lastOfDay.values());
   return own
-    .filter(({ id, timeMs }) => !kept.has(id) && timeMs < nowMs - recentBackupsMs)
+    .filter(({ id, timeMs }) => !retained.has(id) && timeMs < nowMs - recentBackupsMs)
     .map(({ id }) => id);
 }
 

@@ -38,10 +38,12 @@ export function expiredImages(
   host: string,
   needed: readonly Pick<SavedImage, "id">[],
 ): string[] {
-  const kept = new Set([...needTags(needed), ...snapshots.flatMap(({ tags }) => tags)]);
+  const neededTags = new Set([...needTags(needed), ...snapshots.flatMap(({ tags }) => tags)]);
   return snapshots.flatMap((snapshot) => {
     const id = snapshot.host === host ? imageIdOf(snapshot) : undefined;
-    return id === undefined || needTags([{ id }]).some((tag) => kept.has(tag)) ? [] : snapshot.id;
+    return id === undefined || needTags([{ id }]).some((tag) => neededTags.has(tag))
+      ? []
+      : snapshot.id;
   });
 }
 

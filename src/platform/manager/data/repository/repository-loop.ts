@@ -36,7 +36,7 @@ export interface RepositoryLoopDeps {
 }
 
 const tickMs = 500;
-const healEveryMs = 60_000;
+const unlockEveryMs = 60_000;
 /** A backup that finds the repository locked for longer has failed, so that users see it. It is repeated. */
 const lockWaitMs = 5 * 60_000;
 
@@ -52,7 +52,7 @@ export class RepositoryLoop {
   #triedBackupAtMs: number | undefined;
   #triedPruneAtMs: number | undefined;
   #compared = { index: 0, atMs: Number.NEGATIVE_INFINITY };
-  #healedAtMs = Number.NEGATIVE_INFINITY;
+  #unlockedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(deps: RepositoryLoopDeps) {
     this.#deps = deps;
@@ -84,8 +84,8 @@ export class RepositoryLoop {
     const job = isLeader() ? this.#nextJob(repository) : undefined;
     if (job === "backup") await this.#backUp(repository, repository.spec, access);
     else if (job === "prune") await this.#prune(repository, access);
-    else if (clock.monotonic() - this.#healedAtMs >= healEveryMs) {
-      this.#healedAtMs = clock.monotonic();
+    else if (clock.monotonic() - this.#unlockedAtMs >= unlockEveryMs) {
+      this.#unlockedAtMs = clock.monotonic();
       await restic.removeOwnLocks(access, { signal: this.#stop.signal });
     }
   }
@@ -118,7 +118,7 @@ export class RepositoryLoop {
   ): Promise<void> {
     const { nodeId, store, restic, random, log } = this.#deps;
     const view = store.view();
-    // The file is written a moment later, so it has at least what these facts describe.
+    // The file is written a moment later, so its state is at least as new as this digest and index.
     const [digest, index, nowMs] = [digestOf(view), view.index, this.#nowMs()];
     const clusterId = view.cluster()?.id ?? "";
     const manager = view.get("node", nodeId)?.description?.hostname ?? nodeId;

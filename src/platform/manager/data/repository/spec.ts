@@ -52,7 +52,7 @@ export function completeSpec(
     clusterKeepDays,
   };
   const secretIds: string[] = [];
-  for (const field of Object.values(secretFields).filter((one) => given[one] !== "")) {
+  for (const field of Object.values(secretFields).filter((name) => given[name] !== "")) {
     const secret = resolve(view, "secret", given[field]);
     spec[field] = secret.spec?.annotations?.name ?? "";
     if (secret.spec?.templating?.name) {

@@ -110,7 +110,7 @@ async function hasReflinks(folder: string): Promise<boolean> {
   }
 }
 
-// This only saves space. The first pass compares every file, and mends whatever has failed or changed.
+// This only saves space. The first pass compares every file, and copies whatever is missing or has changed.
 async function clone(dataPath: string, to: string): Promise<void> {
   const cp = ["cp", "--archive", "--one-file-system", "--reflink=always", "--", dataPath, to];
   await tryCommand("setpriv", ["--pdeathsig", "KILL", ...cp], { timeoutMs: cloneTimeoutMs });

@@ -12,7 +12,7 @@ export function orderedGroups(orders: readonly VolumeOrder[]): Map<string, Order
     const key = backup.group?.id ?? backup.id;
     groups.set(key, [...(groups.get(key) ?? []), { ...order, backup }]);
   }
-  const isWhole = (group: readonly OrderWithBackup[]): boolean =>
+  const isComplete = (group: readonly OrderWithBackup[]): boolean =>
     group.length === (group[0]?.backup.group?.volumeIds.length ?? 1);
-  return new Map([...groups].filter(([, group]) => isWhole(group)));
+  return new Map([...groups].filter(([, group]) => isComplete(group)));
 }

@@ -23,7 +23,7 @@ const digTimeoutMs = 3_600_000;
 /** Smaller files keep their zeros. */
 const holeBytesMin = 1024 * 1024;
 
-// Digging changes a file's time, and would take a program's capabilities away.
+// Punching holes changes the mtime, so the script restores it. It also drops file capabilities, so executables are skipped.
 const digScript = `for file; do
   time=$(stat -c %y "$file") && fallocate --dig-holes "$file"; touch -m -d "$time" "$file"
 done`;

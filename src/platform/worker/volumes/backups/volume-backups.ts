@@ -12,10 +12,10 @@ import { Baselines } from "./baselines.ts";
 import { type OrderWithBackup, orderedGroups } from "./ordered-groups.ts";
 import { removeScratch, scratchOf } from "./scratch.ts";
 
-/** Each report is a write to Raft. */
+/** Progress is throttled, because each report is a write to Raft. */
 const progressEveryMs = 2_000;
 /** A missing restic is looked for at each report, and an installed one only this often. */
-const installedLookMs = 60_000;
+const resticCheckEveryMs = 60_000;
 const failureLengthMax = 600;
 /** Removing a million placeholders must not delay a shutdown. The next start removes the rest. */
 const cleanupWaitMs = 2_000;
@@ -27,7 +27,7 @@ interface Job {
   readonly stop: AbortController;
   /** By the id of the volume. */
   readonly orders: Map<string, OrderWithBackup>;
-  /** They are the same, but for their results. */
+  /** One for each volume. They differ only in their ids and results. */
   reports: readonly BackupReport[];
   reportedAtMs: number;
 }
@@ -39,7 +39,7 @@ export class VolumeBackups implements VolumePart {
   #sweeping: Promise<void> | undefined;
   readonly #jobs = new Map<string, Job>();
   #queue: Promise<void> = Promise.resolve();
-  #lookAtMs = 0;
+  #nextResticCheckMs = 0;
   #hasRestic = true;
 
   constructor(deps: VolumeBackupsDeps) {
@@ -65,7 +65,7 @@ export class VolumeBackups implements VolumePart {
   }
 
   report(): PartReport {
-    if (this.#deps.clock.monotonic() >= this.#lookAtMs) void this.#lookForRestic();
+    if (this.#deps.clock.monotonic() >= this.#nextResticCheckMs) void this.#lookForRestic();
     const backups = [...this.#jobs.values()].flatMap(({ reports }) => reports);
     return { backups, missingPrograms: this.#hasRestic ? [] : ["restic"] };
   }
@@ -133,13 +133,16 @@ export class VolumeBackups implements VolumePart {
     try {
       const access = must(group[0]?.repository, "the repository of a backup");
       const results = await backUp({ members, access, onProgress, signal }, this.#deps);
-      job.reports = job.reports.map((one, index) => ({ ...one, result: results[index] ?? null }));
+      job.reports = job.reports.map((report, index) => ({
+        ...report,
+        result: results[index] ?? null,
+      }));
       const snapshotId = results.map((result) => result.snapshotId).join();
       log.info({ volume, snapshotId, pauseMs: results[0]?.pauseMs }, "backed up a volume");
     } catch (error) {
       if (signal.aborted) return;
       const failure = errorMessage(error).slice(0, failureLengthMax) || "it failed";
-      job.reports = job.reports.map((one) => ({ ...one, failure }));
+      job.reports = job.reports.map((report) => ({ ...report, failure }));
       log.warn({ volume, err: failure }, "could not back up a volume");
     }
     reportNow();
@@ -149,12 +152,14 @@ export class VolumeBackups implements VolumePart {
     const nowMs = this.#deps.clock.monotonic();
     if (phase === job.reports[0]?.phase && nowMs - job.reportedAtMs < progressEveryMs) return;
     job.reportedAtMs = nowMs;
-    job.reports = job.reports.map((one) => ({ ...one, phase, doneBytes, totalBytes }));
+    job.reports = job.reports.map((report) => ({ ...report, phase, doneBytes, totalBytes }));
     this.#deps.reportNow();
   }
 
   async #lookForRestic(): Promise<void> {
     this.#hasRestic = await findProgram("restic").then(Boolean, () => false);
-    this.#lookAtMs = this.#hasRestic ? this.#deps.clock.monotonic() + installedLookMs : 0;
+    this.#nextResticCheckMs = this.#hasRestic
+      ? this.#deps.clock.monotonic() + resticCheckEveryMs
+      : 0;
   }
 }

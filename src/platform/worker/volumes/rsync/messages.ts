@@ -7,10 +7,10 @@ const exitVanished = 24;
 export class Messages {
   #first = "";
   /** The first error that another pass would meet again. */
-  #lasting = "";
+  #permanent = "";
 
-  get hasLastingError(): boolean {
-    return this.#lasting !== "";
+  get hasPermanentError(): boolean {
+    return this.#permanent !== "";
   }
 
   add(line: string): void {
@@ -19,20 +19,20 @@ export class Messages {
     const errno = /^rsync: .* \((\d+)\)$/.exec(line)?.[1];
     // A broken connection is the consequence of another error.
     if (errno === "32" || errno === "104") return;
-    const isLasting =
+    const isPermanent =
       errno === undefined
         ? /overflows max-path|overly long name/.test(line)
         : !raceErrnos.has(Number(errno));
-    if (isLasting) this.#lasting ||= line;
+    if (isPermanent) this.#permanent ||= line;
   }
 
   /** Why the script has failed; undefined if it has not. `isLive` says that programs were writing to the source. */
   failure(exitCode: number, isLive: boolean): string | undefined {
     const isRace = exitCode === exitVanished || exitCode === exitPartial;
-    if (exitCode === 0 || (isLive && isRace && this.#lasting === "")) return undefined;
+    if (exitCode === 0 || (isLive && isRace && this.#permanent === "")) return undefined;
     if (exitCode === exitVanished && this.#first === "") return "files vanished in the last pass";
     const ending = exitCode < 0 ? "rsync was killed" : `rsync ended with exit code ${exitCode}`;
-    return (this.#lasting || this.#first || ending).replaceAll('"/data/', '"');
+    return (this.#permanent || this.#first || ending).replaceAll('"/data/', '"');
   }
 }
 

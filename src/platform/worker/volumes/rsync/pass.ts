@@ -23,7 +23,7 @@ export interface PassOptions {
   readonly from: Sender;
   /** The folder that becomes the copy. */
   readonly to: string;
-  /** A folder outside `to`, for what passes know of each other. Without its content, a pass compares all files. */
+  /** A folder outside `to`, for the listings that a pass leaves to the next. Without its content, a pass compares all files. */
   readonly workFolder: string;
   /** Whether programs may write to the source. Only a pass without them makes an exact copy. */
   readonly isLive: boolean;
@@ -114,12 +114,12 @@ async function runStep(
   const jail = new Jail({ folder: to, access: "rw", workFolder, ...script, onMessage });
   if (signal.aborted) jail.kill();
   signal.addEventListener("abort", () => jail.kill());
-  const life = { atMs: clock.monotonic() };
+  const lastActivity = { atMs: clock.monotonic() };
   const fail = (error: unknown) => stop.abort(error);
   watchRoom(to, clock, signal).catch(fail);
-  watchWork(options, jail, life, signal).catch(fail);
+  watchForStall(options, jail, lastActivity, signal).catch(fail);
   const write = (data: Buffer) => {
-    life.atMs = clock.monotonic();
+    lastActivity.atMs = clock.monotonic();
     return writeTo(jail.input, data);
   };
   const answers = jail.output.pipe(new PassThrough());
@@ -131,11 +131,11 @@ async function runStep(
   answers.once("close", () => jail.output.resume());
   try {
     const failure = messages.failure(await jail.ended, isLive && step === "rsync");
-    // The sender's last word counts too: it confirms that nothing has written to its folder.
+    // The sender must succeed too: it confirms that nothing has written to its folder.
     if (failure === undefined) await sent;
     else await checkRoom(to);
     // When the receiver fails, the sender only notices a broken connection, and may be the first to end.
-    if (options.signal.aborted || !messages.hasLastingError) signal.throwIfAborted();
+    if (options.signal.aborted || !messages.hasPermanentError) signal.throwIfAborted();
     if (failure !== undefined) throw failedPrecondition(failure);
     signal.throwIfAborted();
   } finally {
@@ -145,17 +145,17 @@ async function runStep(
   }
 }
 
-async function watchWork(
+async function watchForStall(
   { isLive, clock }: PassOptions,
   jail: Jail,
-  life: { atMs: number },
+  lastActivity: { atMs: number },
   signal: AbortSignal,
 ): Promise<never> {
   const limitMs = isLive ? stallMs.live : stallMs.last;
   for (;;) {
     await sleep(clock, workCheckMs, signal);
-    if (await jail.hasWorked()) life.atMs = clock.monotonic();
-    if (clock.monotonic() - life.atMs > limitMs) {
+    if (await jail.hasWorked()) lastActivity.atMs = clock.monotonic();
+    if (clock.monotonic() - lastActivity.atMs > limitMs) {
       throw new ClusterError("DEADLINE_EXCEEDED", `the copy stood still for ${limitMs / 1000} s`);
     }
   }

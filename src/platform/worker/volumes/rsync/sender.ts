@@ -6,7 +6,7 @@ import { listScript } from "./listing.ts";
 import { Messages } from "./messages.ts";
 import { senderArguments, transportOf } from "./options.ts";
 
-const signOfLifeMs = 1_000;
+const heartbeatMs = 1_000;
 
 export interface SendRequest {
   /** A pass lists the files first, and then runs rsync. */
@@ -50,10 +50,10 @@ export function folderSender(folder: string, clock: Clock, isRemote = false): Se
       signal.addEventListener("abort", kill);
       // Both end with an error when the jail does, which its exit code explains.
       pipeline(input, jail.input).catch(() => {});
-      showLife(jail, write, clock, ended.signal).catch(() => {});
+      sendHeartbeats(jail, write, clock, ended.signal).catch(() => {});
       try {
         for await (const data of jail.output) await write(data);
-        // The receiver learns of files that could not be read, and judges them.
+        // The receiver learns of files that could not be read, and decides whether the pass fails.
         const failure = messages.failure(await jail.ended, step === "rsync");
         if (failure !== undefined) throw failedPrecondition(failure);
       } catch (error) {
@@ -68,14 +68,14 @@ export function folderSender(folder: string, clock: Clock, isRemote = false): Se
   };
 }
 
-async function showLife(
+async function sendHeartbeats(
   jail: Jail,
   write: SendRequest["write"],
   clock: Clock,
   signal: AbortSignal,
 ): Promise<void> {
   for (;;) {
-    await sleep(clock, signOfLifeMs, signal);
+    await sleep(clock, heartbeatMs, signal);
     if ((await jail.hasWorked()) && !signal.aborted) await write(Buffer.alloc(0));
   }
 }

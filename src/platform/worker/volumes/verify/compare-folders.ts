@@ -28,7 +28,7 @@ export interface CompareOptions {
 /** An entry that is held open, so that a container cannot swap it for a link to the host's files. */
 interface Entry {
   readonly name: Buffer;
-  readonly held: string;
+  readonly fdPath: string;
   readonly stats: Stats;
 }
 
@@ -61,10 +61,11 @@ export async function compareFolders(
 
 function visit(savedName: Buffer, liveName: Buffer, place: Place, walk: Walk): Promise<void> {
   walk.signal.throwIfAborted();
-  return holding(savedName, (saved) =>
-    holding(liveName, async (live) => {
+  return withOpenEntry(savedName, (saved) =>
+    withOpenEntry(liveName, async (live) => {
       if (saved && live) await compare(saved, live, place, walk);
-      else if (saved || live?.stats.isSocket() === false) note(place, place.isSettled, walk);
+      else if (saved || live?.stats.isSocket() === false)
+        recordDifference(place, place.isSettled, walk);
     }),
   );
 }
@@ -77,7 +78,7 @@ async function compare(saved: Entry, live: Entry, place: Place, walk: Walk): Pro
     a.uid === b.uid &&
     a.gid === b.gid &&
     (await hasSameContent(saved, live, walk));
-  if (!isSame) note(place, await isUntouched(saved, live, place, walk), walk);
+  if (!isSame) recordDifference(place, await isUntouched(saved, live, place, walk), walk);
   else if (!areFolders) walk.result.sameFiles += 1;
   if (!areFolders) return;
   if (place.names.length >= depthMax) {
@@ -87,14 +88,14 @@ async function compare(saved: Entry, live: Entry, place: Place, walk: Walk): Pro
     );
   }
   // Latin-1 keeps the bytes of names that are no UTF-8.
-  const list = async ({ held }: Entry) => (await ifPresent(readdir(held, "latin1"))) ?? [];
+  const list = async ({ fdPath }: Entry) => (await ifPresent(readdir(fdPath, "latin1"))) ?? [];
   const [inSaved, inLive] = [new Set(await list(saved)), new Set(await list(live))];
   const isSettled = await isUntouched(saved, live, place, walk);
   const mayBeMoved =
     place.mayBeMoved ||
     (place.names.length > 0 && b.ctimeMs >= walk.settledMs && b.ctimeMs !== b.mtimeMs);
   for (const name of [...new Set([...inSaved, ...inLive])].sort(byText)) {
-    const below = ({ held }: Entry) => Buffer.from(`${held}/${name}`, "latin1");
+    const below = ({ fdPath }: Entry) => Buffer.from(`${fdPath}/${name}`, "latin1");
     // An entry that both have listed may be removed before its turn.
     const next = {
       names: [...place.names, name],
@@ -111,9 +112,9 @@ async function hasSameContent(saved: Entry, live: Entry, { signal }: Walk): Prom
     return target === (await readlink(saved.name, "latin1"));
   }
   if (!saved.stats.isFile()) return saved.stats.rdev === live.stats.rdev;
-  const digestOf = async ({ held, stats }: Entry): Promise<string> => {
+  const digestOf = async ({ fdPath, stats }: Entry): Promise<string> => {
     const hash = createHash("sha256");
-    for await (const chunk of createReadStream(held, { end: stats.size, signal }))
+    for await (const chunk of createReadStream(fdPath, { end: stats.size, signal }))
       hash.update(chunk);
     return hash.digest("hex");
   };
@@ -127,7 +128,7 @@ function isUntouched(
   { mayBeMoved }: Place,
   { settledMs }: Walk,
 ): Promise<boolean> {
-  return holding(
+  return withOpenEntry(
     live.name,
     async (now) =>
       !mayBeMoved &&
@@ -137,7 +138,7 @@ function isUntouched(
   );
 }
 
-function note({ names }: Place, isWrong: boolean, { result }: Walk): void {
+function recordDifference({ names }: Place, isWrong: boolean, { result }: Walk): void {
   const paths = isWrong ? result.wrong : result.changed;
   paths.count += 1;
   if (paths.first.length >= examplesMax) return;
@@ -146,10 +147,15 @@ function note({ names }: Place, isWrong: boolean, { result }: Walk): void {
   );
 }
 
-async function holding<T>(name: Buffer, use: (entry: Entry | undefined) => Promise<T>): Promise<T> {
+async function withOpenEntry<T>(
+  name: Buffer,
+  use: (entry: Entry | undefined) => Promise<T>,
+): Promise<T> {
   const file = await ifPresent(open(name, openPathOnly | constants.O_NOFOLLOW));
   try {
-    return await use(file && { name, held: `/proc/self/fd/${file.fd}`, stats: await file.stat() });
+    return await use(
+      file && { name, fdPath: `/proc/self/fd/${file.fd}`, stats: await file.stat() },
+    );
   } finally {
     await file?.close();
   }

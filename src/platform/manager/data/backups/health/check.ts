@@ -83,7 +83,7 @@ async function repair(
   if (found === undefined) return null;
   const changed = await restic.upkeep.filesOf(access, found, call);
   const files = order?.repairs ? await restic.upkeep.dropFiles(access, changed, call) : changed;
-  // New backups store the lost data again if the volumes still have it, which also mends older backups.
+  // New backups store the lost data again if the volumes still have it, which also repairs older backups.
   if (first.hasWrongIndex || (isNew && files.length === 0)) await saveAllAgain(job);
   if (files.length > 0) return { ...damage, text: found.text, files };
   const incomplete = await findIncomplete(job);
@@ -94,9 +94,11 @@ async function repair(
     call,
   );
   if (removed.length > 0) await commit(job, saveSwarmAgain);
-  const rest = incomplete.filter((one) => !removed.includes(one));
+  const rest = incomplete.filter((snapshot) => !removed.includes(snapshot));
   if (rest.length === 0 && !(await restic.upkeep.check(access, "none", call))) return null;
-  const snapshots = rest.slice(-listedMax).map((one) => described(one, access.host));
+  const snapshots = rest
+    .slice(-listedMax)
+    .map((snapshot) => describeSnapshot(snapshot, access.host));
   return { ...damage, snapshots, snapshotCount: rest.length };
 }
 
@@ -113,7 +115,8 @@ async function saveAllAgain(job: HealthJob): Promise<void> {
 function isSaving(view: StoreView): boolean {
   const { repository, savedImages } = view.cluster() ?? {};
   const savers = [repository?.status, savedImages?.images.length ? savedImages : null];
-  if (savers.some((one) => one && one.answeredRequests < (repository?.requests ?? 0))) return true;
+  if (savers.some((saver) => saver && saver.answeredRequests < (repository?.requests ?? 0)))
+    return true;
   return [...view.all("volume")].some(
     (volume) =>
       volume.backups?.missing && volume.backups.failures === 0 && !backupObstacle(view, volume),
@@ -132,7 +135,7 @@ async function findIncomplete({ restic, access, signal }: HealthJob): Promise<Sn
   return all.filter(({ id }) => ids.has(id));
 }
 
-function described(snapshot: Snapshot, ownHost: string): DamagedSnapshot {
+function describeSnapshot(snapshot: Snapshot, ownHost: string): DamagedSnapshot {
   const { id, timeMs, host, tags, paths } = snapshot;
   const volume = tagOf(snapshot, "volume");
   const other = tags.includes(clusterTag) ? "the swarm" : (tags[0] ?? paths[0] ?? "").slice(0, 100);

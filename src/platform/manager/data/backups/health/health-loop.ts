@@ -20,18 +20,18 @@ type NextWork = (idleMs: number) => ((job: HealthJob) => Promise<void>) | undefi
 
 const tickMs = 500;
 
-/** On the leader, surveys and checks the repository. */
+/** On the leader, scans and checks the repository. */
 export class HealthLoop {
   readonly #deps: HealthLoopDeps;
   readonly #stop = new AbortController();
   readonly #done: Promise<unknown>;
-  readonly #survey = new Survey();
-  #surveyedFor = "";
+  readonly #scan = new Survey();
+  #lastScanTrigger = "";
 
   constructor(deps: HealthLoopDeps) {
     this.#deps = deps;
     this.#done = Promise.all([
-      this.#repeat((idleMs) => this.#nextSurvey(idleMs)),
+      this.#repeat((idleMs) => this.#nextScan(idleMs)),
       this.#repeat((idleMs) => this.#nextCheck(idleMs)),
     ]);
   }
@@ -41,15 +41,15 @@ export class HealthLoop {
     await this.#done;
   }
 
-  #nextSurvey(idleMs: number): ReturnType<NextWork> {
+  #nextScan(idleMs: number): ReturnType<NextWork> {
     const view = this.#deps.store.view();
     const { id, requests, status } = view.cluster()?.repository ?? {};
-    // A user who sets or checks the repository does not wait for the next survey.
-    const occasion = `${id} ${requests} ${Boolean(status?.checkOrder)}`;
-    if (occasion === this.#surveyedFor && idleMs < surveyPauseMs(view, this.#survey.hasFailed))
+    // A user who sets or checks the repository does not wait for the next scan.
+    const trigger = `${id} ${requests} ${Boolean(status?.checkOrder)}`;
+    if (trigger === this.#lastScanTrigger && idleMs < surveyPauseMs(view, this.#scan.hasFailed))
       return undefined;
-    this.#surveyedFor = occasion;
-    return (job) => this.#survey.run(job);
+    this.#lastScanTrigger = trigger;
+    return (job) => this.#scan.run(job);
   }
 
   #nextCheck(idleMs: number): ReturnType<NextWork> {
@@ -75,7 +75,7 @@ export class HealthLoop {
         const access = this.#access();
         const work = access && next(clock.monotonic() - endedAtMs);
         if (access === undefined || work === undefined) continue;
-        await this.#whileInCharge(access, work);
+        await this.#whileLeader(access, work);
       } catch (error) {
         log.debug({ err: errorMessage(error) }, "a survey or check of the repository was given up");
       }
@@ -83,7 +83,7 @@ export class HealthLoop {
     }
   }
 
-  async #whileInCharge(
+  async #whileLeader(
     access: HealthJob["access"],
     work: (job: HealthJob) => Promise<void>,
   ): Promise<void> {

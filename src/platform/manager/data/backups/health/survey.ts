@@ -26,9 +26,9 @@ import {
   writeStatus,
 } from "./health-job.ts";
 
-/** A failure lasts when it has happened so often in a row. */
+/** A failure is reported as a problem after this many attempts in a row. */
 const attemptsMax = 3;
-/** Uploads hold the lock for long, so that failure lasts only after this time. */
+/** An upload may hold its lock for long, so a locked repository is reported only after this time. */
 const lockedMsMax = 3_600_000;
 
 type ListedBackups = readonly Pick<VolumeBackup, "id" | "timeMs">[];
@@ -129,11 +129,11 @@ export class Survey {
         if (!ids.some((id) => left.has(id))) {
           return { ...rest, result: rest.result && { ...rest.result, warning: "" } };
         }
-        const isLasting =
+        const isPersistent =
           this.#failedRemovals >= attemptsMax ||
           job.nowMs() - timestampMs(expiry.since) > lockedMsMax;
         const error = errorMessage(failure);
-        return isLasting && error !== expiry.error
+        return isPersistent && error !== expiry.error
           ? { ...rest, expiry: { ...expiry, error } }
           : backups;
       }),

@@ -11,7 +11,7 @@ import { backupObstacle } from "../backup-obstacle.ts";
 import { trackedVolume } from "../backup-requests.ts";
 import { noBackups } from "../plan-backup.ts";
 
-const never: Verification = { run: null, last: null, verifiedAt: null, fault: "" };
+const noVerification: Verification = { run: null, last: null, verifiedAt: null, fault: "" };
 const noFindings = { isFaulty: false, sameFiles: 0, changedPaths: 0, examples: [] };
 
 /** Begins a run, or joins the one for the same backup, and returns its id. Throws NOT_FOUND or FAILED_PRECONDITION. */
@@ -24,11 +24,11 @@ export function requestVerify(
   const running = volume.backups?.verification?.run;
   if (running?.snapshotId === snapshotId) return running.id;
   const run = { id, snapshotId, nodeId: volume.home?.nodeId ?? "" };
-  const obstacle = running
+  const blocker = running
     ? `backup ${running.snapshotId.slice(0, 8)} is being verified: try again when that has ended`
-    : obstacleTo(tx, volume, run);
-  if (obstacle !== "") {
-    throw failedPrecondition(`volume ${ref} cannot be verified: ${obstacle}`);
+    : verifyBlocker(tx, volume, run);
+  if (blocker !== "") {
+    throw failedPrecondition(`volume ${ref} cannot be verified: ${blocker}`);
   }
   tx.update("volume", withVerification(volume, { run }));
   return id;
@@ -49,15 +49,15 @@ export function endedVerify(view: StoreView, volume: Volume, nowMs: number): Vol
       fault: "",
     });
   }
-  const last = report ?? { ...noFindings, id: run.id, failure: obstacleTo(view, volume, run) };
+  const last = report ?? { ...noFindings, id: run.id, failure: verifyBlocker(view, volume, run) };
   if (last.failure === "") return undefined;
   const fault = `backup ${run.snapshotId.slice(0, 8)} of volume ${volume.id} is faulty: ${last.failure}`;
   return withVerification(volume, { run: null, last, ...(last.isFaulty && { fault }) });
 }
 
-function obstacleTo(view: StoreView, volume: Volume, { nodeId }: VerifyRun): string {
-  const obstacle = backupObstacle(view, volume);
-  if (obstacle !== undefined) return obstacle.reason;
+function verifyBlocker(view: StoreView, volume: Volume, { nodeId }: VerifyRun): string {
+  const blocker = backupObstacle(view, volume);
+  if (blocker !== undefined) return blocker.reason;
   if (volume.home?.nodeId !== nodeId) return "it has moved to another node: try again";
   return hasFeature(view.get("node", nodeId)?.description ?? null, "restores")
     ? ""
@@ -68,6 +68,9 @@ function withVerification(volume: Volume, change: Partial<Verification>): Volume
   const backups = volume.backups ?? noBackups;
   return {
     ...volume,
-    backups: { ...backups, verification: { ...never, ...backups.verification, ...change } },
+    backups: {
+      ...backups,
+      verification: { ...noVerification, ...backups.verification, ...change },
+    },
   };
 }
