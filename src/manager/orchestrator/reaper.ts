@@ -64,7 +64,7 @@ function mayHaveSurplus(service: Service, tasks: readonly Task[], limit: number)
 function surplusHistory(service: Service, slot: Slot, nodes: NodeLookup, limit: number): Task[] {
   const dead = slot.tasks.filter((task) => hasEnded(task) && !shouldRun(task));
   const nodeIsGone = slot.key.nodeId !== "" && nodes.get(slot.key.nodeId) === undefined;
-  const keep = nodeIsGone ? 0 : historyKept(service, slot, limit);
+  const keep = nodeIsGone ? 0 : retainedHistoryLength(service, slot, limit);
   const surplus = dead.slice(0, Math.max(0, dead.length - keep));
   if (surplus.length === 0) return surplus;
   const needed = [
@@ -111,7 +111,7 @@ function ofFallback(service: Service, slot: Slot): (Task | undefined)[] {
  * decides what happens next, by its own restart policy, which differs from the service's if a scheduled job was changed
  * after its run.
  */
-function historyKept(service: Service, slot: Slot, limit: number): number {
+function retainedHistoryLength(service: Service, slot: Slot, limit: number): number {
   const policies = [
     restartPolicyOf(service.spec?.task ?? null),
     ...slot.tasks.slice(-1).map(restartPolicyOfTask),

@@ -56,7 +56,7 @@ export function nextRebalanceStep(
   const infos = loaded.map(({ node, tasks: nodeTasks }) => nodeInfoOf(node, nodeTasks));
   for (const group of groupsByNode(wanted).slice(0, nodesMax)) {
     if (group.length < 2) break;
-    const task = group.findLast((one) => !hasVolume(one));
+    const task = group.findLast((candidate) => !hasVolume(candidate));
     if (task === undefined) continue;
     const target = betterNode(task, loaded, infos, nowMs);
     const there = wanted.filter(({ nodeId }) => nodeId === target).length;

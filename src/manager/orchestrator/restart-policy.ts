@@ -139,7 +139,7 @@ export function promotionTimeMs(
 function restartDelayMs(task: Task, before: readonly Task[]): number {
   const { delayMs, delayGrowth = 1 } = restartPolicyOfTask(task);
   const failures = before.filter(
-    (one) => isAttempt(one) && specVersionOf(one) === specVersionOf(task),
+    (other) => isAttempt(other) && specVersionOf(other) === specVersionOf(task),
   );
   return delayMs * delayGrowth ** Math.max(0, failures.length - 1);
 }

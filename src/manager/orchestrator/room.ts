@@ -14,6 +14,6 @@ export function hasRoom(node: Node | undefined, tasks: readonly Task[], service:
     );
   const offered = amountsOf(node?.description?.resources);
   return (["nanoCpus", "memoryBytes"] as const).every(
-    (kind) => reserved.reduce((sum, one) => sum + one[kind], 0) <= offered[kind],
+    (kind) => reserved.reduce((sum, amounts) => sum + amounts[kind], 0) <= offered[kind],
   );
 }

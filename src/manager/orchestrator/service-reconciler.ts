@@ -86,7 +86,7 @@ function keyOfTask(task: Task, view: StoreView): string {
 // A task can leave a drained node once another node has its paths.
 function hasOtherPaths(node: Node, previous: Node | undefined): boolean {
   const [now, before] = [node, previous].map(
-    (one) => one?.description?.volumes?.hostPaths?.answers,
+    (version) => version?.description?.volumes?.hostPaths?.answers,
   );
   return !isDeepStrictEqual(now, before);
 }

@@ -36,11 +36,11 @@ export function inheritedHostname(view: VolumeView, task: Task): string | undefi
   const slot = slotNameOf(task);
   const others = view
     .tasksOfSlot(service.id, task.slot)
-    .filter((one) => one.id !== task.id && slotNameOf(one) === slot);
+    .filter((other) => other.id !== task.id && slotNameOf(other) === slot);
   const serving = others.find(isInService);
   if (serving !== undefined) return defaultHostnameOf(serving);
   const storedIn = ({ kept }: { readonly kept?: Kept | null }) =>
-    kept?.hostnames.find((one) => one.slot === slot)?.hostname;
+    kept?.hostnames.find((entry) => entry.slot === slot)?.hostname;
   // A task may have written data before it ever became healthy.
   const [last] = others
     .filter(({ status }) => status?.runningAt || status?.container)

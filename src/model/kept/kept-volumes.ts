@@ -13,6 +13,7 @@ import type { Volume } from "../../gen/skep/Volume.ts";
 import { hasFeature } from "../features/features.ts";
 import { imageKey } from "../images/image-key.ts";
 import {
+  type Keeper,
   keeperOf,
   keptFilesOf,
   keptFoldersOf,
@@ -44,30 +45,30 @@ export interface PlannedImages {
   readonly imageVolumes?: readonly ImageVolumes[] | undefined;
 }
 
-/** Data in the cluster whose name is like that of a volume which a service keeps. */
+/** A volume in the cluster whose name matches the pattern of a service's managed volumes. */
 export interface FoundData {
   readonly name: string;
   /** Counts from 1, also for a global service. */
   readonly slot: number;
-  /** What its label says. An adopted or restored volume may have none. */
+  /** The path in the container, from its label. An adopted or restored volume may have none. */
   readonly path: string | undefined;
   readonly record: Volume | undefined;
   readonly heir?: Heir;
-  /** Set once the heir has the data. */
+  /** The named volume that was later mounted at the path, once the data has moved into it. */
   readonly movedTo?: Volume;
   /** Set for a database's volume that no node has reported yet: the node of the task that will write it. */
   readonly expectedNodeId?: string;
 }
 
-/** Pure: all such data of a service, by name. */
+/** Pure: the service's managed volumes that have or expect data, sorted by name. */
 export function findData(view: VolumeView, service: DataOwner): FoundData[] {
   const keeper = keeperOf(taskOfSlot(service, 1));
   if (keeper === undefined || isJob(service)) return [];
-  const start = `${keeper.stack}_${keeper.key}-`;
+  const prefix = `${keeper.stack}_${keeper.key}-`;
   const found = new Map<string, FoundData>();
   const sharedNames = sharedVolumeNamesOf(keeper);
   const add = ({ name, labels }: Pick<Volume, "name" | "labels">): void => {
-    const isCandidate = name.startsWith(start) || sharedNames.includes(name);
+    const isCandidate = name.startsWith(prefix) || sharedNames.includes(name);
     const match = isCandidate && /-[0-9a-f]{6}(?:-(\d{1,5}))?$/.exec(name);
     if (!match || (labels[stackLabel] ?? keeper.stack) !== keeper.stack) return;
     const path = keptPathIn(labels) ?? found.get(name)?.path;
@@ -80,10 +81,25 @@ export function findData(view: VolumeView, service: DataOwner): FoundData[] {
     for (const copy of inventoryOf(node)?.copies ?? [])
       if (copy.state === "COPY_ACTIVE" && !copy.isEmpty && !discarded.has(copy.id)) add(copy);
   }
-  for (const one of volumes) if (one.home || one.transfer || one.mayHaveBackup) add(one);
+  for (const volume of volumes)
+    if (volume.home || volume.transfer || volume.mayHaveBackup) add(volume);
+  addDestinations(found, volumes, service, keeper);
+  for (const data of expectedDatabaseData(view, service))
+    if (!found.has(data.name)) found.set(data.name, data);
+  return [...found.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** Records in `found` which data is moving, or has moved, into a named volume that was mounted at its path. */
+function addDestinations(
+  found: Map<string, FoundData>,
+  volumes: readonly Volume[],
+  service: DataOwner,
+  { stack, key }: Keeper,
+): void {
+  const prefix = `${stack}_${key}-`;
   for (const volume of volumes) {
     for (const { name, slot, path, heir, labels } of volume.kept?.volumes ?? []) {
-      if (!heir || !name.startsWith(start) || labels[stackLabel] !== keeper.stack) continue;
+      if (!heir || !name.startsWith(prefix) || labels[stackLabel] !== stack) continue;
       if (overlapsAny(heir.name, service.handover?.yielded ?? [])) continue;
       const record = found.get(name)?.record;
       const isGone = !found.has(name) || (record?.hadHome === true && record.home === null);
@@ -91,9 +107,6 @@ export function findData(view: VolumeView, service: DataOwner): FoundData[] {
       found.set(name, { name, slot, path, record, heir, ...(isGone && { movedTo: volume }) });
     }
   }
-  for (const data of expectedDatabaseData(view, service))
-    if (!found.has(data.name)) found.set(data.name, data);
-  return [...found.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 /** The anonymous volumes of a database's placed tasks, whether written or not, beginning with the oldest task. */
@@ -134,17 +147,18 @@ export function keptVolumesOf(
   const keeper = keeperOf(task);
   // Replicas that were added without a deploy share the `- /data` of the first.
   const sharedMountOf = ({ name, path, movedTo }: FoundData) =>
-    movedTo && spec?.container?.mounts.find((one) => one.source === name && targetOf(one) === path);
+    movedTo &&
+    spec?.container?.mounts.find((mount) => mount.source === name && targetOf(mount) === path);
   const sharedNames = sharedVolumeNamesOf(keeper);
   const ofSlot = found.filter(
     (data) => data.slot === (slot || 1) || sharedMountOf(data) || sharedNames.includes(data.name),
   );
   if (keeper === undefined || ofSlot.length === 0) return [];
   const ofImage = imageVolumesOf(view.all("node"), spec, service);
-  const isUnsure = ofImage === undefined || ofImage.length >= imageVolumesMax;
-  const guessed = isUnsure ? ofSlot.flatMap(({ path }) => path ?? []) : [];
+  const mayHaveUnknownPaths = ofImage === undefined || ofImage.length >= imageVolumesMax;
+  const guessed = mayHaveUnknownPaths ? ofSlot.flatMap(({ path }) => path ?? []) : [];
   const namedPaths = (spec?.container?.mounts ?? [])
-    .filter((one) => namesKept(keeper, one))
+    .filter((mount) => namesKept(keeper, mount))
     .map(targetOf);
   const paths = [...keptPathsOf(spec, [...(ofImage ?? []), ...guessed]), ...namedPaths];
   const named = namedVolumesOf({ ...task, kept: null });
@@ -152,31 +166,33 @@ export function keptVolumesOf(
   const plain = { slot, isSource: false, isRetry: false };
   return ofSlot.flatMap((data) => {
     const { name, record, movedTo, heir = null } = data;
-    const kept = sharedMountOf(data)
+    const mountedPath = sharedMountOf(data)
       ? data.path
-      : paths.find((one) => keptNameOf(keeper, one) === name);
+      : paths.find((path) => keptNameOf(keeper, path) === name);
     if (movedTo)
-      return kept ? { ...plain, name: movedTo.name, path: kept, labels: movedTo.labels, heir } : [];
-    if (named.some((one) => one.name === name)) return [];
-    // That task may have newer data, which its node reports after its upgrade.
-    if (!record?.home && tasks.some((one) => runsOnOlderNode(view, one))) return [];
-    const taker = takerOf(task, name);
-    if (taker && service.kept?.superseded.includes(name)) return [];
-    if (!taker && !kept && !(isUnsure && mayBeOwn(data, task))) return [];
-    const path = taker ? targetOf(taker) : (kept ?? "");
+      return mountedPath
+        ? { ...plain, name: movedTo.name, path: mountedPath, labels: movedTo.labels, heir }
+        : [];
+    if (named.some((volume) => volume.name === name)) return [];
+    // A task on an older node may have newer data, which that node reports only after its upgrade.
+    if (!record?.home && tasks.some((other) => runsOnOlderNode(view, other))) return [];
+    const destination = takerOf(task, name);
+    if (destination && service.kept?.superseded.includes(name)) return [];
+    if (!destination && !mountedPath && !(mayHaveUnknownPaths && mayBeOwn(data, task))) return [];
+    const path = destination ? targetOf(destination) : (mountedPath ?? "");
     const volume = { ...plain, name, path, labels: keptLabelsOf(view, service.spec, path), heir };
-    if (!taker) return volume;
-    return { ...volume, isSource: true, isRetry: hasOnlyFailed(view, keeper.stack, taker) };
+    if (!destination) return volume;
+    return { ...volume, isSource: true, isRetry: hasOnlyFailed(view, keeper.stack, destination) };
   });
 }
 
-/** The mount that the task has in place of one of its kept volumes. */
+/** The mount that the task has in place of one of its managed volumes. */
 export function takerOf(task: TaskOfSlot, name: string): Mount | undefined {
   const keeper = keeperOf(task);
   return takersOf(keeper).find((mount) => keeper && keptNameOf(keeper, targetOf(mount)) === name);
 }
 
-/** Pure: the kept paths of a task, as far as its node has reported its image. */
+/** Pure: the managed paths of a task, as far as its node has reported its image. */
 export function keptPathsOn(node: Node | undefined, { spec }: Pick<Task, "spec">): string[] {
   return keptPathsOf(spec, imageVolumesOf(node ? [node] : [], spec) ?? []);
 }
@@ -199,7 +215,7 @@ export function imageVolumesOf(
   return [...new Set(images.flatMap(({ volumes }) => volumes))];
 }
 
-/** Whether the node's version keeps anything. */
+/** Whether the node's version supports managed volumes and inherited hostnames. */
 export function canKeep(node: Node | undefined): boolean {
   return hasFeature(node?.description ?? null, "kept-state");
 }
@@ -218,16 +234,23 @@ function mayBeOwn({ path, record }: FoundData, { serviceAnnotations }: TaskOfSlo
   const users = record?.users ?? [];
   return (
     path === undefined &&
-    users.every((one) => one.isCurrent && one.service === serviceAnnotations?.name)
+    users.every((user) => user.isCurrent && user.service === serviceAnnotations?.name)
   );
 }
 
+/** Whether the running release retries a mount that only failed releases have had. */
 function hasOnlyFailed(view: VolumeView, stack: string, { source }: Mount): boolean {
   const [newest, ...earlier] = releasesOf(view, stack);
-  const having = earlier.filter(({ steps }) =>
-    steps.some(({ spec }) => spec?.task?.container?.mounts.some((one) => one.source === source)),
+  const releasesWithMount = earlier.filter(({ steps }) =>
+    steps.some(({ spec }) =>
+      spec?.task?.container?.mounts.some((mount) => mount.source === source),
+    ),
   );
-  return newest?.state === "RELEASE_DEPLOYING" && having.length > 0 && !having.some(hasSucceeded);
+  return (
+    newest?.state === "RELEASE_DEPLOYING" &&
+    releasesWithMount.length > 0 &&
+    !releasesWithMount.some(hasSucceeded)
+  );
 }
 
 function runsOnOlderNode(view: VolumeView, task: Task): boolean {

@@ -9,7 +9,7 @@ import { stackOfSpec } from "../releases.ts";
 import type { VolumeView } from "../volumes/volume-view.ts";
 import { backupsOfStack } from "./older-versions/stack-backups.ts";
 
-/** Pure: the labels of a kept volume. Who has labelled the mount of a parent folder has meant this data too. */
+/** Pure: the labels of a managed volume. It inherits backup settings and policy from the mount of a parent folder. */
 export function keptLabelsOf(view: VolumeView, spec: ServiceSpec | null, path: string): Labels {
   const stack = stackOfSpec(spec);
   const around = mountAround(spec?.task?.container?.mounts ?? [], path)?.volume?.labels ?? {};
@@ -26,7 +26,7 @@ export function keptLabelsOf(view: VolumeView, spec: ServiceSpec | null, path: s
   };
 }
 
-/** The labels for backups that the service gives its kept volumes. */
+/** The labels for backups that the service gives its managed volumes. */
 export function keptBackupsOf(spec: ServiceSpec | null): Labels {
   return Object.fromEntries(new URLSearchParams(spec?.annotations?.labels[keptBackupLabel] ?? ""));
 }

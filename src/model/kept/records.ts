@@ -53,18 +53,18 @@ export function recordedSlotsOf(view: VolumeView, service: DataOwner): number[] 
   return [...new Set([...ofReplicas, ...findData(view, service).map(({ slot }) => slot)])];
 }
 
-/** Pure: all that a slot must find again. An anonymous volume counts once it has data. */
+/** Pure: the data that the slot's next task must get, by path. An anonymous volume counts once it has data. */
 export function recordsOf(view: VolumeView, service: DataOwner, slot: number): DataRecord[] {
   const task = taskOfSlot(service, slot);
   const [keeper, found] = [keeperOf(task), findData(view, service)];
-  const kept = keptVolumesOf(view, service, task, found).filter(({ path }) => path !== "");
+  const managed = keptVolumesOf(view, service, task, found).filter(({ path }) => path !== "");
   const hostMounts = hostMountsOf(task, [...view.all("node")]);
   const ofMounts = storagesOf(task, task.spec?.container?.mounts).flatMap(
     ({ path: storage, location, mount }): DataRecord | [] => {
       const path = targetOf(mount);
       if (keeper && namesKept(keeper, mount)) {
         const source = keptNameOf(keeper, path);
-        return found.some((one) => one.name === source && !one.movedTo)
+        return found.some((data) => data.name === source && !data.movedTo)
           ? { slot, path, source }
           : [];
       }
@@ -77,16 +77,16 @@ export function recordsOf(view: VolumeView, service: DataOwner, slot: number): D
         isReadOnly: mount.readOnly,
         location: location.replaceAll(anySlot, String(slot)),
         folder: hostPath === undefined ? undefined : ownHomeOf(view, service, hostPath),
-        copyFrom: kept.find((one) => one.isSource && one.path === path),
+        copyFrom: managed.find((volume) => volume.isSource && volume.path === path),
       };
     },
   );
-  const ofKept = kept.flatMap(({ name, path, heir, isSource }) =>
+  const ofManaged = managed.flatMap(({ name, path, heir, isSource }) =>
     isSource
       ? []
       : { slot, path, source: posix.join(name, heir?.name === name ? heir.subpath : "") },
   );
-  return [...ofMounts, ...ofKept];
+  return [...ofMounts, ...ofManaged];
 }
 
 /** Whether some node has, or may have, what a record names. */

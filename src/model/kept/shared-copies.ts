@@ -16,8 +16,8 @@ import type { VolumeView } from "../volumes/volume-view.ts";
 import { type DataOwner, type FoundData, keptVolumesOf, takerOf } from "./kept-volumes.ts";
 import { dataOwnerNamed, recordsOf } from "./records.ts";
 
-// A release may give the new mount of a service to another one first, such as its migration. Then that one's task makes
-// the copy, and the service stops writing until it has the mount too (decision 0125).
+// A release may replace a database's anonymous volume by a named one that a migration job mounts first. The job's task
+// then copies the data, and the database stays stopped until it has the new mount too (decision 0125).
 
 /** Pure: all volumes that a task needs beside those of its spec: its own, and those that it copies for others. */
 export function wantedKeptOf(
@@ -37,7 +37,7 @@ export function wantedKeptOf(
   return [...own, ...ofOthers];
 }
 
-/** Pure: whether the volume loop has yet to give the task those volumes. */
+/** Pure: whether the volume loop has yet to write the result of `wantedKeptOf` into the task. */
 export function lacksKeptVolumes(view: VolumeView, service: Service, task: Task): boolean {
   // The task of a dry run or of `service run` is not stored, so it would wait for ever.
   if (!isOfCompose(task.spec) || view.get("task", task.id) === undefined) return false;
@@ -48,7 +48,7 @@ export function lacksKeptVolumes(view: VolumeView, service: Service, task: Task)
 export function partnersOf(view: VolumeView, own: ServiceSpec | null): DataOwner[] {
   const sources = (own?.task?.container?.mounts ?? []).flatMap(({ source }) => source || []);
   if (!own || !isOfCompose(own.task) || sources.length === 0) return [];
-  const isShared = ({ source }: Mount) => sources.some((one) => source.startsWith(one));
+  const isShared = ({ source }: Mount) => sources.some((prefix) => source.startsWith(prefix));
   return stepsOf(view, own)
     .filter(({ name, spec }) => name !== own.annotations?.name && spec?.replicated)
     .filter(({ spec }) => spec?.task?.container?.mounts.some(isShared))
@@ -62,10 +62,11 @@ export function writesCopiedVolume(view: VolumeView, service: Service, task: Tas
   const own = steps.find(({ serviceId }) => serviceId === service.id);
   if (!own?.spec) return false;
   const copies = (name: string) =>
-    takerOf(task, name) || task.kept?.volumes.some((one) => one.name === name && one.isSource);
+    takerOf(task, name) ||
+    task.kept?.volumes.some((volume) => volume.name === name && volume.isSource);
   // With `volumes_from`, the volume may be that of a partner, which may run with its copy already.
   return [{ ...service, spec: own.spec }, ...partnersOf(view, own.spec)]
-    .flatMap((one) => recordsOf(view, { ...one, kept: null }, 1))
+    .flatMap((owner) => recordsOf(view, { ...owner, kept: null }, 1))
     .filter(({ copyFrom }) => copyFrom && names.includes(copyFrom.name) && !copies(copyFrom.name))
     .some(({ source }) =>
       steps.some((step) => step !== own && step.begunAt && pathIn(step.spec?.task, source)),
@@ -88,7 +89,7 @@ function pathIn(spec: TaskSpec | null | undefined, storage: string): string | un
   return undefined;
 }
 
-/** Whether every node makes such copies, and leads a `- /data` to the volume into which its data has moved. */
+/** Whether every node copies volumes for other services, and redirects a `- /data` to the volume into which its data has moved. */
 export function allNodesCopy(view: VolumeView): boolean {
   return [...view.all("node")].every(({ description }) => hasFeature(description, "shared-copies"));
 }

@@ -48,7 +48,7 @@ export function anchorOf(view: VolumeView, task: Task): Anchor {
     return { kind: "free", preferred: preferred || unusedHomeOf(view, service, task) };
   }
   const volumes = volumesOfTask(view, task);
-  if (volumes.length < tracked.length) return briefWait; // The volume loop has yet to record one.
+  if (volumes.length < tracked.length) return briefWait; // The volume loop has yet to record other.
   const anchors = volumes.map((volume) => anchorAt(view, volume, task, last));
   const waits = anchors.filter((anchor) => anchor.kind === "wait");
   const wait = waits.find(({ explanation }) => explanation !== "") ?? waits[0];
@@ -85,7 +85,7 @@ function wouldHoldUpSwitch(view: VolumeView, task: Task): boolean {
       ({ name, home, transfer }) =>
         transfer?.stage === "STAGE_FINAL" &&
         ["", home?.nodeId, transfer.toNodeId].includes(task.nodeId) &&
-        !volumesOfTask(view, task).some((one) => one.name === name),
+        !volumesOfTask(view, task).some((volume) => volume.name === name),
     );
 }
 
@@ -104,7 +104,7 @@ function anchorAt(view: VolumeView, volume: Volume, task: Task, last: Task | und
   const state = homeStateOf(view, volume.name, home);
   if (state.kind !== "ready") return { kind: "wait", explanation: faultNote(view, volume, state) };
   const isReplacement = last?.nodeId === home.nodeId;
-  const constraints = [last, task].map((one) => one?.spec?.placement?.constraints ?? []);
+  const constraints = [last, task].map((version) => version?.spec?.placement?.constraints ?? []);
   const pin = {
     nodeId: home.nodeId,
     waivesAvailability: isReplacement,
@@ -122,10 +122,10 @@ function unusedHomeOf(view: VolumeView, service: Service, task: Task): string {
 
 /** The newest other task of the slot that got a node. */
 export function lastPlaced(view: VolumeView, task: Task): Task | undefined {
-  const createdMs = (one: Task): number => timestampMs(one.meta?.createdAt);
+  const createdMs = (other: Task): number => timestampMs(other.meta?.createdAt);
   return view
     .tasksOfSlot(task.serviceId, task.slot)
-    .filter((one) => one.id !== task.id && atLeast(one.status?.state ?? "NEW", "ASSIGNED"))
+    .filter((other) => other.id !== task.id && atLeast(other.status?.state ?? "NEW", "ASSIGNED"))
     .sort((a, b) => createdMs(a) - createdMs(b) || (a.id < b.id ? -1 : 1))
     .at(-1);
 }
@@ -135,9 +135,9 @@ export function stoppingWriters(view: VolumeView, nodeId: string, task: Task): T
   const names = writtenNamesOf(task);
   return view
     .tasksOfNode(nodeId)
-    .filter((one) => atLeast(one.desiredState, "SHUTDOWN") && mayStillRun(one))
-    .filter((one) => atLeast(one.status?.state ?? "NEW", "ASSIGNED"))
-    .filter((one) =>
-      writtenNamesOf(one).some((name) => names.includes(name) && !isGuestOf(one, task, name)),
+    .filter((other) => atLeast(other.desiredState, "SHUTDOWN") && mayStillRun(other))
+    .filter((other) => atLeast(other.status?.state ?? "NEW", "ASSIGNED"))
+    .filter((other) =>
+      writtenNamesOf(other).some((name) => names.includes(name) && !isGuestOf(other, task, name)),
     );
 }

@@ -10,7 +10,11 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { endHanding, forgetHanding, handOn } from "../../../src/platform/worker/kept/hand-on.ts";
+import {
+  copyIntoMount,
+  markCopied,
+  markCopyOutdated,
+} from "../../../src/platform/worker/kept/hand-on.ts";
 import {
   giveFiles,
   isUntouched,
@@ -30,7 +34,7 @@ describe("the data of a kept volume", () => {
     staging: at("staging"),
   });
   const copy = (isRetry = false) =>
-    handOn(at("_data"), taker(isRetry), () => {}, new AbortController().signal);
+    copyIntoMount(at("_data"), taker(isRetry), () => {}, new AbortController().signal);
   beforeEach(async () => {
     root = mkdtempSync(join(tmpdir(), "skep-kept-"));
     for (const path of ["_data/sub", "new/sub"]) mkdirSync(at(path), { recursive: true });
@@ -58,7 +62,7 @@ describe("the data of a kept volume", () => {
     writeFileSync(at("new/sub/file"), "gi");
     assert.equal(await copy(), true);
     assert.equal(readFileSync(at("new/sub/file"), "utf8"), "given");
-    await endHanding(at("_data"), taker());
+    await markCopied(at("_data"), taker());
     rmSync(at("new/sub/file"));
     assert.equal(await copy(), false);
   });
@@ -83,9 +87,9 @@ describe("the data of a kept volume", () => {
 
   it("replaces its copy from a failed deploy, and sets that aside", async () => {
     await copy();
-    await endHanding(at("_data"), taker());
+    await markCopied(at("_data"), taker());
     writeFileSync(at("new/of-failed"), "x");
-    await forgetHanding(at("_data"));
+    await markCopyOutdated(at("_data"));
     assert.equal(await copy(true), true);
     assert.deepEqual(
       [readdirSync(at("new")), readdirSync(at("aside"))],

@@ -54,12 +54,14 @@ export function lastToLeave(
   nodes: NodeLookup,
 ): Task | undefined {
   if (!keepsLastTask(service)) return;
-  const running = slots.flat().filter((one) => shouldRun(one) && observedState(one) === "RUNNING");
-  if (running.some((one) => !isOnLostNode(one, nodes))) return;
-  const [last] = running.filter((one) => isOnDrainedNode(one, nodes)).sort(byAge);
+  const running = slots
+    .flat()
+    .filter((task) => shouldRun(task) && observedState(task) === "RUNNING");
+  if (running.some((task) => !isOnLostNode(task, nodes))) return;
+  const [last] = running.filter((task) => isOnDrainedNode(task, nodes)).sort(byAge);
   if (last === undefined) return;
   const isComing = (slot: readonly Task[]) => {
-    const since = slot.findLastIndex((one) => one.nodeId === last.nodeId) + 1;
+    const since = slot.findLastIndex((task) => task.nodeId === last.nodeId) + 1;
     return !slot.includes(last) && slot.some(shouldRun) && !haveFailed(slot.slice(since));
   };
   return slots.map((slot) => slot.toSorted(byAge)).some(isComing) ? last : undefined;

@@ -37,7 +37,7 @@ export function deadlineOf(
 export function endRun(job: Service, tasks: Iterable<Task>, limitMs: number): Action[] {
   const { current, actions } = ofIteration(job, tasks);
   const err = timeoutCause(limitMs);
-  for (const task of current.filter((one) => shouldRun(one) && !isComplete(one))) {
+  for (const task of current.filter((run) => shouldRun(run) && !isComplete(run))) {
     actions.push(
       { kind: "setObserved", taskId: task.id, state: "REJECTED", message: "timed out", err },
       // A task without a node stays too, because it shows why the run has failed.

@@ -30,15 +30,18 @@ export function reconcileReplicated(
   const victims = new Set(scaleDownVictims(slots, slots.length - replicas, nodes, isSpared));
   const actions = [...victims].flatMap((slot) => removeTasks(slot.tasks));
 
-  const kept = slots.filter((slot) => !victims.has(slot)).sort((a, b) => a.key.slot - b.key.slot);
-  const update = planUpdate(service, kept, isOccupied, context);
+  const remaining = slots
+    .filter((slot) => !victims.has(slot))
+    .sort((a, b) => a.key.slot - b.key.slot);
+  const update = planUpdate(service, remaining, isOccupied, context);
   const rules = { ...replicatedRules(service), held: update.held };
-  for (const slot of kept) actions.push(...superviseSlot(service, slot, nodes, rules, context));
+  for (const slot of remaining)
+    actions.push(...superviseSlot(service, slot, nodes, rules, context));
 
-  const usedNumbers = new Set(kept.map((slot) => slot.key.slot));
-  const added = lowestFree(usedNumbers, Math.max(0, replicas - kept.length), 1);
+  const usedNumbers = new Set(remaining.map((slot) => slot.key.slot));
+  const added = lowestFree(usedNumbers, Math.max(0, replicas - remaining.length), 1);
   const keys = added.map((slot) => ({ slot, nodeId: "" }));
-  actions.push(...fillSlots(service, keys, kept, nodes, context), ...update.actions);
+  actions.push(...fillSlots(service, keys, remaining, nodes, context), ...update.actions);
   return actions;
 }
 

@@ -59,18 +59,18 @@ function planTask(
   const giveUp: Action[] = [{ kind: "giveUp", taskId: task.id }];
   const node = nodes.get(task.nodeId);
   const later = laterInSlot(service, task, tasks);
-  const isDone = (one: Task) => isJob(service) && observedState(one) === "COMPLETE";
+  const isDone = (other: Task) => isJob(service) && observedState(other) === "COMPLETE";
   if (node === undefined || mustStop(service, task, nodes) || later.some(isDone)) return giveUp;
   if (isDone(task)) return [adoption(task, later)];
   if (hasEnded(task)) return [...giveUp, ...allowFailback(task, node, later, nowMs)];
 
-  const runs = (one: Task) =>
-    shouldRun(one) && observedState(one) === "RUNNING" && !isOnDownNode(one, nodes);
+  const runs = (other: Task) =>
+    shouldRun(other) && observedState(other) === "RUNNING" && !isOnDownNode(other, nodes);
   const isOutdated = !isJob(service) && isTaskDirty(service, task, nodes);
   // A global service's task gets no replacement, but must not serve an old version beside the updated ones.
   const replacement =
     isGlobal(service) && isOutdated
-      ? tasks.find((one) => runs(one) && !isTaskDirty(service, one, nodes))
+      ? tasks.find((other) => runs(other) && !isTaskDirty(service, other, nodes))
       : later.find(runs);
   const isReplaced = replacement !== undefined;
   // A database's replacement began empty, so the original is preferred. The volumes of the stopped one are retained.
@@ -172,9 +172,9 @@ function laterInSlot(service: Service, task: Task, tasks: readonly Task[]): Task
   const keyOf = slotKeysOf(service);
   const { slot, nodeId } = keyOf(task);
   return tasks
-    .filter((one) => one.slot === slot && keyOf(one).nodeId === nodeId && one !== task)
-    .filter((one) => one.jobIteration?.index === task.jobIteration?.index)
-    .filter((one) => one.desiredState !== "REMOVE" && byAge(task, one) < 0)
+    .filter((other) => other.slot === slot && keyOf(other).nodeId === nodeId && other !== task)
+    .filter((other) => other.jobIteration?.index === task.jobIteration?.index)
+    .filter((other) => other.desiredState !== "REMOVE" && byAge(task, other) < 0)
     .sort(byAge);
 }
 

@@ -184,10 +184,10 @@ function updateSlots(
   }
   // A slot whose nodes keep rejecting its task does not hold up the others.
   const order: TrackedSlot[] = [];
-  for (const one of waiting) {
-    const atMs = afterNodeFaultsMs(one.slot.tasks, specVersionOf(service));
+  for (const candidate of waiting) {
+    const atMs = afterNodeFaultsMs(candidate.slot.tasks, specVersionOf(service));
     if (atMs > context.nowMs) actions.push({ kind: "wakeAt", atMs });
-    else order.push(one);
+    else order.push(candidate);
   }
   const count = Math.max(0, Math.min(free, slotsMax));
   for (const { slot } of inUpdateOrder(service, order).slice(0, count)) {

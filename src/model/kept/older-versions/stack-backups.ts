@@ -14,7 +14,8 @@ export function backupsOfStack(view: VolumeView, stack: string): Labels {
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .map(({ labels }) => labels)
     .filter(
-      (one) => one[stackLabel] === stack && policyOf(one) !== "cache" && !refusesBackups(one),
+      (labels) =>
+        labels[stackLabel] === stack && policyOf(labels) !== "cache" && !refusesBackups(labels),
     );
   return all.every(hasBackupSchedule) ? (all[0] ?? {}) : {};
 }

@@ -40,7 +40,7 @@ export async function readVersions(
 ): Promise<FileVersion[]> {
   const names = await readdir(root);
   const found: FileVersion[] = [];
-  for (const name of names.filter((one) => /^[0-9a-f]{64}$/.test(one))) {
+  for (const name of names.filter((entry) => /^[0-9a-f]{64}$/.test(entry))) {
     const stats = await statOf(join(root, name));
     if (!stats?.isFile()) continue;
     const isPlain =
@@ -65,7 +65,9 @@ export async function dropOtherVersions(
   chosen: string,
   setAside: SetAside,
 ): Promise<void> {
-  for (const { name, content } of found.filter((one) => one.name !== chosen && !one.isInUse)) {
+  for (const { name, content } of found.filter(
+    (version) => version.name !== chosen && !version.isInUse,
+  )) {
     for (const end of [name, chosen].includes(content) ? [] : ["", ...logSuffixes])
       if (await statOf(join(root, name + end)))
         await setAside(join(root, name + end), chosen + end);

@@ -22,7 +22,7 @@ import { anonymousVolumeName } from "../../../worker/volumes/volume.ts";
 import { makeParents } from "../project-files/entry-files.ts";
 import { asideFor } from "../project-files/set-aside.ts";
 import type { NeighbourTask, TaskVolumes, TaskVolumesDeps } from "../volumes/task-volumes.ts";
-import { endHanding, forgetHanding, handOn, isHandedOn } from "./hand-on.ts";
+import { copyIntoMount, isCopied, markCopied, markCopyOutdated } from "./hand-on.ts";
 import { type Source, sourcesOf, volumeMount, withKeptMounts, withoutFill } from "./kept-mounts.ts";
 import { type NamingDeps, nameVolume } from "./name-volume.ts";
 
@@ -38,38 +38,38 @@ export class KeptFolders {
     this.#deps = deps;
   }
 
-  /** The request with a named volume for each kept folder. */
+  /** The request with a named volume for each managed folder. */
   async prepare(task: Task, request: PrepareMounts): Promise<PrepareMounts> {
     const keeper = keeperOf(task);
-    if (keeper !== undefined) await this.#inherit(task, keeper);
+    if (keeper !== undefined) await this.#adoptAnonymousVolumes(task, keeper);
     const mounts = withKeptMounts(task, request, this.#deps.volumes.copies);
     return { ...request, mounts, mountPoints: mountPointsOf(task.spec, request.mounts) };
   }
 
-  /** Copies kept data into new mounts. Returns whether the prepared container must be created again to see its data. */
+  /** Copies managed volumes into new mounts. Returns whether the prepared container must be created again to see its data. */
   async beforeStart(task: Task, request: PrepareMounts, signal: AbortSignal): Promise<boolean> {
     const keeper = keeperOf(task);
     if (!isOfCompose(task.spec)) return false;
     const { volumes, runtime } = this.#deps;
-    if (keeper !== undefined) await this.#inherit(task, keeper);
+    if (keeper !== undefined) await this.#adoptAnonymousVolumes(task, keeper);
     const actual = runtime.spec(request.containerId).mounts;
     const preparedFor = (mount: Mount) => actual.find(({ target }) => target === targetOf(mount));
     let isOutdated = false;
     for (const source of sourcesOf(task, request.mounts, volumes.copies)) {
       const prepared = preparedFor(source.mount);
-      if (prepared && (await this.#handOn(task, request, source, prepared, signal)))
+      if (prepared && (await this.#copyIntoMount(task, request, source, prepared, signal)))
         isOutdated = true;
     }
     for (const mount of this.mountsOf(task, request)) {
       if (mount.type !== "VOLUME" || !mount.source) continue;
       if ((preparedFor(mount)?.volume ?? mount.source) !== mount.source) isOutdated = true;
       const copy = volumes.copies.underName(mount.source);
-      if (copy && keeper && namesKept(keeper, mount)) await forgetHanding(copy.dataPath);
+      if (copy && keeper && namesKept(keeper, mount)) await markCopyOutdated(copy.dataPath);
     }
     return isOutdated;
   }
 
-  /** The mounts that a prepared container should have, with those of its kept files. */
+  /** The mounts that a prepared container should have, with those of its managed files. */
   mountsOf(task: Task, { containerId, mounts }: PrepareMounts): Mount[] {
     const { volumes, runtime } = this.#deps;
     const actual = runtime.spec(containerId).mounts.filter(({ volume }) => volume !== undefined);
@@ -81,8 +81,8 @@ export class KeptFolders {
     ];
   }
 
-  // The slot's last container may have anonymous volumes, as with Swarm's meaning.
-  async #inherit({ serviceId, slot }: Task, keeper: Keeper): Promise<void> {
+  // If the slot's last container came from `stack deploy`, its anonymous volumes are renamed to managed ones.
+  async #adoptAnonymousVolumes({ serviceId, slot }: Task, keeper: Keeper): Promise<void> {
     const { runtime, tasks, volumes } = this.#deps;
     const ran = tasks()
       .filter(({ task }) => task.serviceId === serviceId && task.slot === slot)
@@ -101,7 +101,8 @@ export class KeptFolders {
     }
   }
 
-  async #handOn(
+  /** Copies a managed volume into the mount that has replaced it. Returns whether the container must be recreated. */
+  async #copyIntoMount(
     task: Task,
     request: PrepareMounts,
     { from: { name, dataPath }, path, mount, recorded }: Source,
@@ -110,10 +111,10 @@ export class KeptFolders {
   ): Promise<boolean> {
     const { volumes, taskVolumes, agent, tasks } = this.#deps;
     const { copies, users } = volumes;
-    if (!recorded && (await isHandedOn(dataPath))) return false;
-    // The copy must have the last writes of the path's service, which may still be about to stop.
-    const isWriter = ({ task: one }: NeighbourTask) =>
-      one.id !== task.id && users.runningWith(name).includes(containerIdOf(one.id));
+    if (!recorded && (await isCopied(dataPath))) return false;
+    // Wait for the source's writers to stop, so that the copy includes their last writes.
+    const isWriter = ({ task: other }: NeighbourTask) =>
+      other.id !== task.id && users.runningWith(name).includes(containerIdOf(other.id));
     if (recorded && tasks().some(isWriter)) {
       request.waiter?.onWait?.(
         `waiting for the tasks with volume ${name} to stop, to copy it to ${path}`,
@@ -122,16 +123,16 @@ export class KeptFolders {
       request.waiter?.onWait?.("");
     }
     if (copies.underName(name) === undefined) return true; // Another task has moved it meanwhile.
-    const both = [mount, volumeMount(name, join(path, name), {})].map(withoutFill);
-    await taskVolumes.beforeStart({ ...request, mounts: both }, task, signal);
-    const begin = (): void => {
+    const sourceAndDestination = [mount, volumeMount(name, join(path, name), {})].map(withoutFill);
+    await taskVolumes.beforeStart({ ...request, mounts: sourceAndDestination }, task, signal);
+    const beforeCopy = (): void => {
       if (users.runningWith(name).length > 0) {
         const message = `volume ${name} is in use, so its data cannot be copied into the new mount at ${path}; stop its containers, and deploy again`;
         throw failedPrecondition(message);
       }
       request.waiter?.onWait?.(`copying volume ${name} into the new mount at ${path}`);
     };
-    const work = async (): Promise<boolean> => {
+    const copyData = async (): Promise<boolean> => {
       const from = copies.underName(name);
       if (from === undefined || from.isUntouched) return from === undefined;
       const to = prepared.isManaged ? copies.underName(mount.source) : undefined;
@@ -140,28 +141,34 @@ export class KeptFolders {
       const [mountpoint, inside] = to ? [to.dataPath, subpath] : [prepared.source, below || "."];
       if (!(await stat(mountpoint)).isDirectory()) return false;
       await makeParents(mountpoint, `${inside}/file`);
-      const part = openSubpath({ name: mount.source, mountpoint }, inside);
-      const taker = {
+      const opened = openSubpath({ name: mount.source, mountpoint }, inside);
+      const destination = {
         id: join(to?.id ?? mount.source, subpath),
-        folder: part.path,
+        folder: opened.path,
         mountPoints: pathsInside(path, mountPointsOf(task.spec, request.mounts)),
-        staging: to ? join(dirname(to.dataPath), "fill") : join(part.path, `.skep-fill-${from.id}`),
+        staging: to
+          ? join(dirname(to.dataPath), "fill")
+          : join(opened.path, `.skep-fill-${from.id}`),
         isRetry: recorded?.isRetry === true,
         setAside: asideFor(this.#deps, task, join(mount.source, subpath)),
       };
-      if (!(await handOn(from.dataPath, taker, begin, signal).finally(() => part.close())))
+      if (
+        !(await copyIntoMount(from.dataPath, destination, beforeCopy, signal).finally(() =>
+          opened.close(),
+        ))
+      )
         return false;
-      // Only if the leader knows the heir does a task without the mount find the data there.
+      // The source may go only if the leader has recorded the destination, where a rollback then finds the data.
       if (recorded?.heir?.name === mount.source) await copies.folders.discard(from);
-      else await endHanding(from.dataPath, taker);
+      else await markCopied(from.dataPath, destination);
       request.waiter?.onWait?.("");
       return true;
     };
-    return await copies.change(mount.source, () => copies.change(name, work));
+    return await copies.change(mount.source, () => copies.change(name, copyData));
   }
 }
 
-/** The kept paths at which a task's container has an anonymous volume. */
+/** The managed paths at which a task's container has an anonymous volume. */
 export function anonymousPathsOf(task: Task, { runtime }: NamingDeps): string[] {
   const id = containerIdOf(task.id);
   const paths = runtime

@@ -22,7 +22,7 @@ type NamedCopies = Pick<Copies, "underName">;
 
 const plainOptions = { noCopy: false, labels: {}, driver: "", driverOptions: {}, subpath: "" };
 
-/** Pure: the mounts of the task with a named volume for each kept folder. Those of its spec keep their positions. */
+/** Pure: the mounts of the task with a named volume for each managed folder. Those of its spec keep their positions. */
 export function withKeptMounts(
   task: Task,
   { mounts, imageVolumes }: Pick<PrepareMounts, "mounts" | "imageVolumes">,
@@ -33,23 +33,23 @@ export function withKeptMounts(
   const targets = sourcesOf(task, mounts, copies).flatMap(({ from, mount }) =>
     from.isUntouched ? [] : mount,
   );
-  const unfilled = mounts.map((one) =>
-    one.type === "VOLUME" && targets.includes(one) ? withoutFill(one) : one,
+  const unfilled = mounts.map((mount) =>
+    mount.type === "VOLUME" && targets.includes(mount) ? withoutFill(mount) : mount,
   );
   if (keeper === undefined) return unfilled;
   const paths = keptFoldersOf(task.spec, imageVolumes, mounts);
-  const heirAt = (path: string): Mount | undefined => {
+  const redirectedMountAt = (path: string): Mount | undefined => {
     const { heir, name } =
-      task.kept?.volumes.find((one) => one.path === path && !one.isSource) ?? {};
+      task.kept?.volumes.find((volume) => volume.path === path && !volume.isSource) ?? {};
     if (!heir || (name !== heir.name && copies.underName(keptNameOf(keeper, path))))
       return undefined;
     return volumeMount(heir.name, path, { subpath: heir.subpath });
   };
   const mountAt = (path: string, options: Mount["volume"] = null) =>
-    heirAt(path) ?? keptMount(keeper, path, copies, options);
+    redirectedMountAt(path) ?? keptMount(keeper, path, copies, options);
   const ofSpec = unfilled.map((mount) => {
     if (paths.includes(targetOf(mount))) return mountAt(targetOf(mount), mount.volume);
-    return (namesKept(keeper, mount) && heirAt(targetOf(mount))) || mount;
+    return (namesKept(keeper, mount) && redirectedMountAt(targetOf(mount))) || mount;
   });
   const added = paths.filter((path) => !mounts.some((mount) => targetOf(mount) === path));
   return [...ofSpec, ...added.map((path) => mountAt(path))];
@@ -65,19 +65,19 @@ export interface Source {
   readonly recorded: KeptVolume | undefined;
 }
 
-/** Pure: the kept volumes on this node whose paths have got the task's mounts. */
+/** Pure: the managed volumes on this node whose paths have got the task's mounts. */
 export function sourcesOf(task: Task, mounts: readonly Mount[], copies: NamedCopies): Source[] {
   const [keeper, all = []] = [keeperOf(task), task.kept?.volumes];
   const own = takersOf(keeper, [...mounts])
     .map(targetOf)
     .flatMap((path) => (keeper ? { name: keptNameOf(keeper, path), path } : []));
   const ofOthers = all.filter(
-    ({ name, isSource }) => isSource && !own.some((one) => one.name === name),
+    ({ name, isSource }) => isSource && !own.some((volume) => volume.name === name),
   );
   return [...own, ...ofOthers].flatMap(({ name, path }) => {
     const [from, mount] = [copies.underName(name), mountAround(mounts, path)];
     if (from?.state !== "COPY_ACTIVE" || mount === undefined) return [];
-    const recorded = all.find((one) => one.name === name && one.path === path);
+    const recorded = all.find((volume) => volume.name === name && volume.path === path);
     const isLabelled =
       keptPathIn(from.labels) !== undefined && from.labels[stackLabel] === keeper?.stack;
     return recorded || isLabelled ? { from, path, mount, recorded } : [];
@@ -99,7 +99,7 @@ export function keptMount(
   return volumeMount(name, path, { ...options, labels: newLabelsOf(keeper, path) });
 }
 
-/** The labels with which a kept volume is created. */
+/** The labels with which a managed volume is created. */
 export function newLabelsOf({ stack }: Keeper, path: string): Record<string, string> {
   return { [stackLabel]: stack, [keptLabel]: path };
 }

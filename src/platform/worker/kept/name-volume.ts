@@ -54,8 +54,8 @@ export async function nameVolume(
   if (runtime.find(containerId)?.state === "running") users.hold(containerId, copy.name);
   const mounts = runtime
     .spec(containerId)
-    .mounts.map((one) =>
-      one.volume === anonymous ? { ...one, volume: copy.name, source: copy.dataPath } : one,
+    .mounts.map((mount) =>
+      mount.volume === anonymous ? { ...mount, volume: copy.name, source: copy.dataPath } : mount,
     );
   await runtime.recordMounts(containerId, mounts);
 }

@@ -21,7 +21,7 @@ import { activeCopiesOf, activeCopyOn } from "../../../../model/volumes/copies.t
 import { taskOfSlot, volumeNamed } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 
-/** A service stores so many. Further slots keep their hostnames for as long as they have a task in the history. */
+/** The most hostnames that a service stores. Further slots keep their hostnames for as long as they have a task in the history. */
 export const hostnamesMax = 256;
 
 export const nothingKept: Kept = { volumes: [], hostnames: [], superseded: [] };
@@ -37,7 +37,7 @@ export function planKept(view: StoreView, service: Service | undefined): KeptPla
   if (!service || service.pendingDelete || !(service.kept || isOfCompose(service.spec?.task)))
     return { services: [], tasks: [] };
   const found = findData(view, service);
-  const live = view.tasksOfService(service.id).filter((one) => shouldRun(one) && !hasEnded(one));
+  const live = view.tasksOfService(service.id).filter((task) => shouldRun(task) && !hasEnded(task));
   const superseded = found.flatMap((data) => (isSuperseded(service, live, data) ? data.name : []));
   const next = { ...service, kept: { ...nothingKept, superseded } };
   const kept = {
@@ -51,8 +51,8 @@ export function planKept(view: StoreView, service: Service | undefined): KeptPla
     services: isDeepStrictEqual(kept, service.kept ?? nothingKept) ? [] : [{ ...service, kept }],
     tasks: live.flatMap((task) =>
       !isUnassigned(task) && writesCopiedVolume(view, next, task)
-        ? replaced(task)
-        : (changedTask(view, task, wantedKeptOf(view, next, task, found), found) ?? []),
+        ? markForReplacement(task)
+        : (planTaskUpdate(view, task, wantedKeptOf(view, next, task, found), found) ?? []),
     ),
   };
 }
@@ -65,7 +65,7 @@ function isSuperseded(service: Service, live: readonly Task[], { name, slot }: F
   return tasks.length > 0 && tasks.every((task) => isInService(task) && takerOf(task, name));
 }
 
-function replaced(task: Task): Task {
+function markForReplacement(task: Task): Task {
   return { ...task, desiredState: "SHUTDOWN", moving: true };
 }
 
@@ -78,25 +78,26 @@ function slotsOf(view: StoreView, service: Service, found: readonly FoundData[])
 }
 
 // Some programs first write when they stop, by when the next task may have got another node. That one is replaced.
-function changedTask(
+function planTaskUpdate(
   view: StoreView,
   task: Task,
   wanted: KeptVolume[],
   found: readonly FoundData[],
 ): Task | undefined {
-  const had = task.kept?.volumes ?? [];
-  if (isDeepStrictEqual(had, wanted)) return undefined;
+  const current = task.kept?.volumes ?? [];
+  if (isDeepStrictEqual(current, wanted)) return undefined;
   const node = view.get("node", task.nodeId);
   const isHere = ({ name }: KeptVolume): boolean => {
-    if (isUnassigned(task) || had.some((one) => one.name === name)) return true;
+    if (isUnassigned(task) || current.some((volume) => volume.name === name)) return true;
     if (task.slot === 0) return activeCopyOn(node, name)?.isEmpty === false;
     const expectedNodeId = found.find((data) => data.name === name)?.expectedNodeId;
     return (validNodeIdOf(view, name) ?? expectedNodeId) === task.nodeId;
   };
   const paths = task.slot > 0 && canKeep(node) ? keptPathsOn(node, task) : [];
-  if (wanted.some((one) => !isHere(one) && paths.includes(one.path))) return replaced(task);
+  if (wanted.some((volume) => !isHere(volume) && paths.includes(volume.path)))
+    return markForReplacement(task);
   const volumes = wanted.filter(isHere);
-  return isDeepStrictEqual(had, volumes)
+  return isDeepStrictEqual(current, volumes)
     ? undefined
     : { ...task, kept: { ...nothingKept, volumes } };
 }
@@ -121,7 +122,9 @@ function validNodeIdOf(view: StoreView, name: string): string | undefined {
 
 function hostnamesOf(service: Service, live: readonly Task[]): Kept["hostnames"] {
   const names = new Map(service.kept?.hostnames.map(({ slot, hostname }) => [slot, hostname]));
-  const serving = live.filter((one) => isInService(one) && hasData(service, one) && keeperOf(one));
+  const serving = live.filter(
+    (task) => isInService(task) && hasData(service, task) && keeperOf(task),
+  );
   for (const task of serving.sort((a, b) => (a.id < b.id ? -1 : 1)))
     names.set(slotNameOf(task), defaultHostnameOf(task));
   return [...names].slice(0, hostnamesMax).map(([slot, hostname]) => ({ slot, hostname }));

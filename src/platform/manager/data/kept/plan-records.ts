@@ -14,42 +14,54 @@ import { taskOfSlot, volumeOfMount } from "../../../../model/volumes/task-volume
 import type { StoreView } from "../../../../store/store-view.ts";
 import { hostnamesMax, nothingKept } from "./plan-kept.ts";
 
-/** Pure: the volumes that change so that they remember the hostnames of a service, and whose heirs they are. */
+/** Pure: updates a service's volume records with its hostnames, and with the managed volumes whose data moves into them. */
 export function planRecords(view: StoreView, service: Service | undefined): Volume[] {
   if (!service || service.pendingDelete) return [];
   const [kept, partners] = [service.kept ?? nothingKept, partnersOf(view, service.spec)];
   if (!service.kept && partners.length === 0) return [];
   const name = service.spec?.annotations?.name;
-  const withHeirs = (owner: DataOwner, volumes: readonly KeptVolume[]) =>
-    volumes.flatMap((one) => withHeir(view, owner, one) ?? []);
-  const ofPartner = (one: DataOwner) =>
-    withHeirs(one, keptVolumesOf(view, one, taskOfSlot(one, 1)));
+  const withDestinations = (owner: DataOwner, volumes: readonly KeptVolume[]) =>
+    volumes.flatMap((managed) => withDestination(view, owner, managed) ?? []);
+  const ofPartner = (partner: DataOwner) =>
+    withDestinations(partner, keptVolumesOf(view, partner, taskOfSlot(partner, 1)));
   // An older manager would forget where the data has gone.
   const leaving = isFeatureAvailable(view, "kept-state")
-    ? [...withHeirs(service, kept.volumes), ...partners.flatMap(ofPartner)]
+    ? [...withDestinations(service, kept.volumes), ...partners.flatMap(ofPartner)]
     : [];
   return [...view.all("volume")].flatMap((volume) => {
     const before = volume.kept ?? nothingKept;
-    const user = volume.users.find((one) => one.isCurrent && one.service === name);
+    const user = volume.users.find(
+      (candidate) => candidate.isCurrent && candidate.service === name,
+    );
     const hostnames = kept.hostnames.filter(
       ({ slot }) => user && (user.slot === 0 || slot === `${name}.${user.slot}`),
     );
-    const isHeir = ({ heir }: KeptVolume) => user !== undefined && heir?.name === volume.name;
-    const others = leaving.filter(({ heir }) => heir?.name !== volume.name).map((one) => one.name);
+    const isDestination = ({ heir }: KeptVolume) =>
+      user !== undefined && heir?.name === volume.name;
+    const others = leaving
+      .filter(({ heir }) => heir?.name !== volume.name)
+      .map((managed) => managed.name);
     // An item keeps its place when it is replaced, so that two services with one volume do not take turns for ever.
-    const volumes = lastOfEach([...before.volumes, ...leaving.filter(isHeir)], (one) => one.name);
+    const volumes = lastOfEach(
+      [...before.volumes, ...leaving.filter(isDestination)],
+      (managed) => managed.name,
+    );
     const slots = lastOfEach([...before.hostnames, ...hostnames], ({ slot }) => slot);
     const after: Kept = {
       superseded: [],
-      volumes: volumes.filter((one) => !others.includes(one.name)),
+      volumes: volumes.filter((managed) => !others.includes(managed.name)),
       hostnames: slots.slice(0, hostnamesMax),
     };
     return isDeepStrictEqual(before, after) ? [] : { ...volume, kept: after };
   });
 }
 
-// Tasks keep an heir when its mount is taken away, so it must be one for which a deployer needs no further right.
-function withHeir(view: StoreView, service: DataOwner, kept: KeptVolume): KeptVolume | undefined {
+// Tasks go on using the destination after its mount is removed, so it must be a volume that any deployer of the stack may mount.
+function withDestination(
+  view: StoreView,
+  service: DataOwner,
+  kept: KeptVolume,
+): KeptVolume | undefined {
   const task = taskOfSlot({ id: service.id, spec: service.spec }, kept.slot);
   const mount = takerOf(task, kept.name);
   if (mount === undefined) return undefined;
@@ -58,18 +70,18 @@ function withHeir(view: StoreView, service: DataOwner, kept: KeptVolume): KeptVo
   if (named?.labels[stackLabel] !== stack || isNeededByName(view, service, kept)) return undefined;
   // A rollback would give such a volume back to the service that has had it.
   const users = view.volumesNamed(named.name).flatMap((volume) => volume.users);
-  if (users.some((one) => one.hasUsed && one.service !== service.spec?.annotations?.name))
+  if (users.some((user) => user.hasUsed && user.service !== service.spec?.annotations?.name))
     return undefined;
   const heir = { name: named.name, subpath: mount.volume?.subpath ?? "" };
   return { ...kept, labels: { [stackLabel]: stack }, heir, isRetry: false };
 }
 
-// Only the service itself is led from a `- /data` to its heir, and only on nodes with "shared-copies".
+// Only the service itself is redirected from a `- /data` to the destination, and only on nodes with "shared-copies".
 function isNeededByName(view: StoreView, own: DataOwner, { name }: KeptVolume): boolean {
-  const isLed = allNodesCopy(view);
+  const isRedirected = allNodesCopy(view);
   return [...view.all("service")]
-    .filter(({ id }) => id !== own.id || !isLed)
+    .filter(({ id }) => id !== own.id || !isRedirected)
     .some(({ id, spec, previousSpec }) =>
-      [spec, previousSpec].some((one) => mountsVolume({ id, spec: one }, name)),
+      [spec, previousSpec].some((version) => mountsVolume({ id, spec: version }, name)),
     );
 }

@@ -24,7 +24,9 @@ export function rememberRemoval(tx: Transaction, service: Service): void {
   if (cluster === undefined || !(isKnown || hasStoredData(tx, service))) return;
   // A failed deploy leaves all as it was.
   if (isKnown && releasesOf(tx, stackOfSpec(service.spec))[0]?.state === "RELEASE_UNDOING") return;
-  const services = [...others, essentialsOf(service)].filter((one) => hasStoredData(tx, one));
+  const services = [...others, essentialsOf(service)].filter((removed) =>
+    hasStoredData(tx, removed),
+  );
   while (JSON.stringify(services).length > jsonBytesMax) services.shift();
   tx.update("cluster", { ...cluster, removedServices: { services } });
 }
@@ -50,7 +52,7 @@ function hasStoredData(view: StoreView, service: Service): boolean {
   return (
     Boolean(service.madeFolders?.folders.length) ||
     findData(view, service).length > 0 ||
-    recordsOf(view, service, 1).some((one) => isStored(view, one))
+    recordsOf(view, service, 1).some((record) => isStored(view, record))
   );
 }
 
@@ -59,7 +61,7 @@ function essentialsOf({ spec, kept, madeFolders, legacyMounts }: Service): Servi
   const { image = "", labels = {}, mounts = [], secrets = [] } = spec?.task?.container ?? {};
   const container = {
     image,
-    labels: only(labels, composeServiceLabel, renewalLabel, sharedFilesLabel),
+    labels: pickLabels(labels, composeServiceLabel, renewalLabel, sharedFilesLabel),
     secrets: secrets.filter(({ file }) => filesTargetOf(file?.name)),
     mounts: mounts.map(({ type, source, target, readOnly, volume }) => ({
       type,
@@ -68,13 +70,13 @@ function essentialsOf({ spec, kept, madeFolders, legacyMounts }: Service): Servi
       readOnly,
       volume: volume && {
         subpath: volume.subpath,
-        labels: only(volume.labels, policyLabel, fileLabel),
+        labels: pickLabels(volume.labels, policyLabel, fileLabel),
       },
     })),
   };
   const annotations = {
     ...spec?.annotations,
-    labels: only(spec?.annotations?.labels ?? {}, stackLabel),
+    labels: pickLabels(spec?.annotations?.labels ?? {}, stackLabel),
   };
   return completeObject("service", {
     spec: { annotations, task: { container }, replicated: spec?.replicated ?? null },
@@ -84,6 +86,9 @@ function essentialsOf({ spec, kept, madeFolders, legacyMounts }: Service): Servi
   });
 }
 
-function only(labels: Readonly<Record<string, string>>, ...keys: string[]): Record<string, string> {
+function pickLabels(
+  labels: Readonly<Record<string, string>>,
+  ...keys: string[]
+): Record<string, string> {
   return Object.fromEntries(Object.entries(labels).filter(([key]) => keys.includes(key)));
 }
