@@ -36,8 +36,8 @@ function divergedCopies(view: StoreView, service: Service): string[] {
       .filter(({ copy }) => copy.hasWrites && !knownIds.includes(copy.id))
       .map(({ node, copy }) => {
         const host = hostnameOf(node);
-        const flag = `--copy ${copy.id.slice(0, 12)}`;
-        return `a task wrote to another copy on node ${host}. Switch to it with "skep volume use ${flag} ${name} ${host}", which sets the present one aside, or delete it with "skep volume rm --cluster ${flag} ${name}"`;
+        const copyId = copy.id.slice(0, 12);
+        return `a task wrote to another copy on node ${host}. Switch to it with "skep volume use --copy ${copyId} ${name} ${host}", which sets the present one aside, or delete it with "skep volume rm --cluster --copy ${copyId} ${name}"`;
       });
   });
 }
