@@ -1,9 +1,8 @@
-import { namesOf } from "../model/handover/storages.ts";
 import { describeStorage } from "../api/syntax/storage-path.ts";
 import type { Node } from "../gen/skep/Node.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import { barringPathOf, isBarred } from "../model/handover/bars.ts";
-import { pathsOf, type Storage, storagesOf } from "../model/handover/storages.ts";
+import { namesOf, pathsOf, type Storage, storagesOf } from "../model/handover/storages.ts";
 import { isExternalMount } from "../model/host-paths/host-mounts.ts";
 import { overlapsOnNodes } from "../model/host-paths/locations.ts";
 import { mayStillRun } from "../model/may-still-run.ts";
@@ -43,10 +42,15 @@ export function handoverWaitOf(view: View, task: Task): string | undefined {
     return `${describeStorage(yielded)} was handed over to another service: to get it back, take it from that one and update this one`;
   }
   for (const id of service.handover.awaitedServiceIds) {
-    const giver = view.get("service", id);
+    const formerWriter = view.get("service", id);
     for (const other of view.tasksOfService(id)) {
       if (!atLeast(other.status?.state ?? "NEW", "ASSIGNED") || !mayStillRun(other)) continue;
-      if (giver !== undefined && !giver.pendingDelete && !isBarred(giver, other)) continue;
+      if (
+        formerWriter !== undefined &&
+        !formerWriter.pendingDelete &&
+        !isBarred(formerWriter, other)
+      )
+        continue;
       const paths = pathsOf(other);
       const node = view.get("node", other.nodeId);
       if (node === undefined) continue;

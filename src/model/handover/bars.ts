@@ -1,18 +1,17 @@
-import { namesOf } from "./storages.ts";
 import { overlapsAny } from "../../api/syntax/storage-path.ts";
 import type { Service } from "../../gen/skep/Service.ts";
-import { pathsOf, storagesOf, type Writer, writerOf } from "./storages.ts";
+import { namesOf, pathsOf, storagesOf, type Writer, writerOf } from "./storages.ts";
 
-type Giver = Pick<Service, "spec" | "handover">;
+type FormerWriter = Pick<Service, "spec" | "handover">;
 
 /** A path that the task would write, although its service has yielded it to another. */
-export function barringPathOf({ handover }: Giver, task: Writer): string | undefined {
+export function barringPathOf({ handover }: FormerWriter, task: Writer): string | undefined {
   if (!handover?.yielded.length) return undefined;
   return pathsOf(task).find((path) => overlapsAny(path, handover.yielded));
 }
 
 /** Whether a task must not run for that reason; by default one with the service's present spec. */
-export function isBarred(service: Giver, task: Writer = writerOf(service.spec)): boolean {
+export function isBarred(service: FormerWriter, task: Writer = writerOf(service.spec)): boolean {
   return barringPathOf(service, task) !== undefined;
 }
 

@@ -23,10 +23,10 @@ export interface PathFacts {
 }
 
 /** Pure: lets new bind mounts make their folders, as Compose does. A mount that runs stays as it is. */
-export function withMadeFolders(model: StackModel, facts: PathFacts): StackModel {
+export function withMadeFolders(model: StackModel, state: PathFacts): StackModel {
   const services = model.services.map((service) => {
     const volumes = service.fields.volumes?.map((mount) =>
-      mount.type === "bind" && mayMake(service.name, mount, facts)
+      mount.type === "bind" && mayCreate(service.name, mount, state)
         ? { ...mount, bind: { ...mount.bind, create_host_path: true } }
         : mount,
     );
@@ -46,9 +46,9 @@ export function devicePathsOf({ volumes }: StackModel): string[] {
 export function pathReport(
   model: StackModel,
   path: string,
-  facts: PathFacts,
+  state: PathFacts,
 ): PathReport | undefined {
-  const found = facts.found.get(path);
+  const found = state.found.get(path);
   if (found === undefined) return undefined;
   const uses = model.services.flatMap(({ name, fields }) =>
     (fields.volumes ?? [])
@@ -85,15 +85,19 @@ export function pathReport(
   const text = `a bind mount of ${path}`;
   if (!found.IsComplete) return { text };
   const fault = `no node has ${path}: create it on a node, or write the mount with bind: {create_host_path: true} to get an empty folder`;
-  const isNew = uses.some(({ name }) => runningMount(name, path, facts) === undefined);
+  const isNew = uses.some(({ name }) => runningMount(name, path, state) === undefined);
   return isNew ? { text, refusal: fault } : { text, warning: fault };
 }
 
-function mayMake(service: string, { source = "", bind }: VolumeFields, facts: PathFacts): boolean {
+function mayCreate(
+  service: string,
+  { source = "", bind }: VolumeFields,
+  state: PathFacts,
+): boolean {
   if (bind?.create_host_path !== undefined) return bind.create_host_path;
-  const running = runningMount(service, source, facts);
+  const running = runningMount(service, source, state);
   if (running !== undefined) return running.BindOptions?.CreateMountpoint === true;
-  const found = facts.found.get(source);
+  const found = state.found.get(source);
   // An empty folder must not take the place of a device, a socket or a share that is away for a moment.
   if (found === undefined || /^\/(dev|proc|sys)\//.test(source)) return false;
   return found.Nodes.length === found.LocalNodeIDs.length;

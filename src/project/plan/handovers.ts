@@ -19,14 +19,17 @@ export type ServiceChange = {
 };
 
 /** Pure: a storage path that one service begins to write, and that the other gives up. */
-export function handedPath(taker: ServiceChange, giver: ServiceChange): string | undefined {
+export function handedPath(
+  newWriter: ServiceChange,
+  formerWriter: ServiceChange,
+): string | undefined {
   const writes = (spec: ServiceSpecJson | undefined, path: string) =>
     overlapsAny(path, pathsOf(spec));
-  return pathsOf(taker.spec).find(
+  return pathsOf(newWriter.spec).find(
     (path) =>
-      !writes(taker.present?.Spec, path) &&
-      writes(giver.present?.Spec, path) &&
-      !writes(giver.spec, path),
+      !writes(newWriter.present?.Spec, path) &&
+      writes(formerWriter.present?.Spec, path) &&
+      !writes(formerWriter.spec, path),
   );
 }
 

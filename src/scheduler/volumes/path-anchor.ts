@@ -41,8 +41,8 @@ export function dataAnchorOf(view: VolumeView, task: Task): DataAnchor {
   if (nodes?.length === 0) return { kind: "wait", explanation: note, heldBy: "host-path" };
   if (anchor.kind === "home") {
     if (!excludes(limit, anchor.pin.nodeId)) return anchor;
-    const obstacle = anchor.volume.obstacle || "they are being brought together";
-    return { kind: "wait", explanation: `${whereIs(anchor.volume)}, but ${note}: ${obstacle}` };
+    const blocker = anchor.volume.obstacle || "they are being brought together";
+    return { kind: "wait", explanation: `${whereIs(anchor.volume)}, but ${note}: ${blocker}` };
   }
   const lastTask = lastPlaced(view, task);
   const pinTo = ({ id }: Node) => ({
@@ -65,7 +65,8 @@ export function dataAnchorOf(view: VolumeView, task: Task): DataAnchor {
     return { kind: "path", pin: pinTo(last), note: where };
   }
   const own = written ? last : usable.find(({ id }) => id === anchor.preferred);
-  const preferred = (own && takesTasks(own) ? own : meetingPlace(view, task, usable))?.id ?? "";
+  const preferred =
+    (own && takesTasks(own) ? own : nodeOfOtherWriters(view, task, usable))?.id ?? "";
   if (nodes === undefined) return { kind: "free", preferred };
   const excluded = all.flatMap(({ id }) => (excludes(limit, id) ? id : []));
   return { kind: "some", preferred, note, excluded };
@@ -82,7 +83,11 @@ function writtenOn(node: Node, last: Task, task: Task): string | undefined {
 }
 
 // Where the task sees what others write to its paths: beside a writer, or else on the node that all of them choose.
-function meetingPlace(view: VolumeView, task: Task, usable: readonly Node[]): Node | undefined {
+function nodeOfOtherWriters(
+  view: VolumeView,
+  task: Task,
+  usable: readonly Node[],
+): Node | undefined {
   const paths = hostMountsOf(task, usable).map(({ path }) => path);
   const writes = (writer: SlotWriter, node: Node) =>
     localDataOf(writer, node).some((written) =>
@@ -92,12 +97,12 @@ function meetingPlace(view: VolumeView, task: Task, usable: readonly Node[]): No
     .filter((service) => hasStorageMounts(service.spec?.task) && followsPaths(view, service))
     .map(({ spec }) => ({ ...writerOf(spec), slot: 0 }));
   const nodes = usable.filter(
-    (node) => takesTasks(node) && planned.some((one) => writes(one, node)),
+    (node) => takesTasks(node) && planned.some((writer) => writes(writer, node)),
   );
   const versionOf = (node: Node) =>
     view
       .tasksOfNode(node.id)
-      .filter((one) => writes(one, node))
+      .filter((writer) => writes(writer, node))
       .reduce((most, { meta }) => Math.max(most, meta?.version?.index ?? 0), 0);
   const ranked = nodes.map((node) => ({ node, version: versionOf(node) }));
   return ranked.sort((a, b) => b.version - a.version || (a.node.id < b.node.id ? -1 : 1))[0]?.node;

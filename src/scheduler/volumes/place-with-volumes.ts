@@ -29,8 +29,8 @@ export function* placeWithVolumes(
     if (anchor.kind === "wait") {
       const { explanation, heldBy = "volume" } = anchor;
       // A claim outlasts a brief wait.
-      const kept = { taskId: task.id, nodeId: task.nodeId, generic: task.assignedGenericResources };
-      const claim = explanation === "" && hasClaim(task) ? { claim: kept } : {};
+      const held = { taskId: task.id, nodeId: task.nodeId, generic: task.assignedGenericResources };
+      const claim = explanation === "" && hasClaim(task) ? { claim: held } : {};
       yield { assignments: [], unplaced: [{ taskId: task.id, explanation, heldBy, ...claim }] };
     } else if (anchor.kind === "home") {
       const { volume, pin } = anchor;
@@ -39,15 +39,15 @@ export function* placeWithVolumes(
         volume.obstacle ||
         `change that node or the service, or use "skep volume move ${volume.id} NODE"`;
       const placed = yield* placeOne({ ...task, pin }, place);
-      yield explained(placed, "volume", whereIs(volume), remedy);
+      yield withExplanation(placed, "volume", whereIs(volume), remedy);
     } else if (anchor.kind === "path") {
       const placed = yield* placeOne({ ...task, pin: anchor.pin }, place);
-      yield explained(placed, "host-path", anchor.note, pathRemedy);
+      yield withExplanation(placed, "host-path", anchor.note, pathRemedy);
     } else if (anchor.kind === "some") {
       const placed =
         (yield* placeAtPreferred(pass, task, anchor.preferred, place)) ??
-        (yield* placeOne(keptFrom(task, anchor.excluded), place));
-      yield explained(placed, "host-path", anchor.note, anchor.remedy ?? pathRemedy);
+        (yield* placeOne(excludingNodes(task, anchor.excluded), place));
+      yield withExplanation(placed, "host-path", anchor.note, anchor.remedy ?? pathRemedy);
     } else {
       const placed = yield* placeAtPreferred(pass, task, anchor.preferred, place);
       if (placed === undefined) free.push(task);
@@ -75,7 +75,7 @@ function* placeAtPreferred(
 }
 
 // Like a pin, these constraints are not stored.
-function keptFrom(task: Task, nodeIds: readonly string[]): Task {
+function excludingNodes(task: Task, nodeIds: readonly string[]): Task {
   const { spec } = task;
   const placement = { preferences: [], platforms: [], maxReplicasPerNode: 0, ...spec?.placement };
   const constraints = [...(placement.constraints ?? []), ...nodeIds.map((id) => `node.id!=${id}`)];
@@ -94,7 +94,7 @@ function* placeOne(task: PinnedTask, place: PlaceSteps): Generator<undefined, Pl
   };
 }
 
-function explained(
+function withExplanation(
   { assignments, unplaced }: Placements,
   heldBy: "volume" | "host-path",
   note: string,
@@ -102,10 +102,10 @@ function explained(
 ): Placements {
   return {
     assignments,
-    unplaced: unplaced.map((one) =>
-      one.claim === undefined
-        ? { ...one, heldBy, explanation: `${note}: ${one.explanation}; ${remedy}` }
-        : one,
+    unplaced: unplaced.map((entry) =>
+      entry.claim === undefined
+        ? { ...entry, heldBy, explanation: `${note}: ${entry.explanation}; ${remedy}` }
+        : entry,
     ),
   };
 }

@@ -16,8 +16,8 @@ export interface RemovalFacts {
 }
 
 /** Throws FAILED_PRECONDITION unless the volume may be removed. */
-export function checkRemoval(name: string, facts: RemovalFacts): void {
-  const { containerIds, services, isHeld } = facts;
+export function checkRemoval(name: string, usage: RemovalFacts): void {
+  const { containerIds, services, isHeld } = usage;
   if (containerIds.length === 0 && services.length === 0 && !isHeld) return;
   let message = `remove ${name}: volume is in use`;
   if (containerIds.length > 0) message += ` - [${containerIds.join(", ")}]`;
@@ -25,7 +25,7 @@ export function checkRemoval(name: string, facts: RemovalFacts): void {
     const whose = `${services.length === 1 ? "service" : "services"} ${services.join(", ")}`;
     message += `; it has the data of ${whose}: remove the service or its mount first, or set the data aside with "skep volume use ${name} NODE --empty"`;
   } else if (isHeld) message += "; it is being moved or backed up: try again later";
-  const reason = because(facts.isEmpty ? "service-volume" : "service-data");
+  const reason = because(usage.isEmpty ? "service-volume" : "service-data");
   throw new ClusterError("FAILED_PRECONDITION", message, services.length > 0 ? reason : {});
 }
 

@@ -12,7 +12,7 @@ import { judgeUse, type Objection } from "./orders/judge-use.ts";
 import type { VolumeAgent } from "./orders/volume-agent.ts";
 
 /** How long a task waits for the right copy, which an order may be about to put in place. */
-const patienceMs = 10_000;
+const rejectAfterMs = 10_000;
 
 /** A task of this node, as far as it concerns the volumes of others. */
 export interface NeighbourTask {
@@ -42,12 +42,12 @@ export class TaskVolumes {
   /** See `Volumes.prepare`. Throws FAILED_PRECONDITION if this node lacks the valid copy of a volume. */
   async prepare(request: PrepareMounts, task: Task, signal: AbortSignal): Promise<MountSpec[]> {
     const mounts = this.#localVolumes(request);
-    await this.#untilNoObjection(task, mounts, signal, () => this.#judge(task, mounts));
+    await this.#untilUnblocked(task, mounts, signal, () => this.#findBlocker(task, mounts));
     let isFilled = true;
     const admit = (name: string) => {
-      const mount = mounts.filter((one) => one.name === name);
-      const objection = this.#judge(task, mount);
-      if (objection !== undefined) throw new ClusterError("ABORTED", objection.reason);
+      const mount = mounts.filter((planned) => planned.name === name);
+      const blocker = this.#findBlocker(task, mount);
+      if (blocker !== undefined) throw new ClusterError("ABORTED", blocker.reason);
       // The image's files and owners must not appear under a predecessor, which may yet stay after a failed update.
       const mayFill = !this.#runningWith(mount, task).some(
         (other) => other.isStopping || other.task.serviceId === task.serviceId,
@@ -69,10 +69,10 @@ export class TaskVolumes {
     const { volumes } = this.#deps;
     const mounts = this.#localVolumes(request);
     if (mounts.length === 0) return;
-    const judge = () => this.#judge(task, mounts) ?? this.#otherWriter(task, mounts);
+    const findBlocker = () => this.#findBlocker(task, mounts) ?? this.#otherWriter(task, mounts);
     // No await lies between the last check and the mark, so a seal either is seen here, or sees this container.
-    do await this.#untilNoObjection(task, mounts, signal, judge);
-    while (judge() !== undefined);
+    do await this.#untilUnblocked(task, mounts, signal, findBlocker);
+    while (findBlocker() !== undefined);
     volumes.users.markStarted(request.containerId);
     if (!this.#filled.has(request.containerId)) await volumes.fill(request, mounts);
   }
@@ -107,14 +107,14 @@ export class TaskVolumes {
     });
   }
 
-  #judge(task: Task, mounts: readonly PlannedVolume[]): Objection | undefined {
+  #findBlocker(task: Task, mounts: readonly PlannedVolume[]): Objection | undefined {
     const { agent, volumes } = this.#deps;
     const service = task.serviceAnnotations?.name ?? "";
-    const objections = mounts.flatMap(({ name }) => {
+    const blockers = mounts.flatMap(({ name }) => {
       const copy = volumes.copies.underName(name);
       return judgeUse({ name, service, orders: agent.ordersOf(name), copy }) ?? [];
     });
-    return objections.find(({ passes }) => !passes) ?? objections[0];
+    return blockers.find(({ isTransient }) => !isTransient) ?? blockers[0];
   }
 
   #otherWriter(task: Task, mounts: readonly PlannedVolume[]): Objection | undefined {
@@ -124,13 +124,16 @@ export class TaskVolumes {
       if (readOnly || copies.underName(name)?.state !== "COPY_ACTIVE") continue;
       const writers = users.of(name).filter((user) => user.writable?.includes(name));
       const other = this.#runningWith([mount], task).find(
-        ({ task: one, isStopping }) =>
+        ({ task: neighbour, isStopping }) =>
           isStopping &&
-          !isGuestOf(one, task, name) &&
-          writers.some(({ containerId }) => containerId === containerIdOf(one.id)),
+          !isGuestOf(neighbour, task, name) &&
+          writers.some(({ containerId }) => containerId === containerIdOf(neighbour.id)),
       );
       if (other === undefined) continue;
-      return { reason: `volume ${name}: task ${other.task.id} is still stopping`, passes: true };
+      return {
+        reason: `volume ${name}: task ${other.task.id} is still stopping`,
+        isTransient: true,
+      };
     }
     return undefined;
   }
@@ -143,11 +146,11 @@ export class TaskVolumes {
     return others.filter((other) => ids.has(containerIdOf(other.task.id)));
   }
 
-  async #untilNoObjection(
+  async #untilUnblocked(
     task: Task,
     mounts: readonly PlannedVolume[],
     signal: AbortSignal,
-    judge: () => Objection | undefined,
+    findBlocker: () => Objection | undefined,
   ): Promise<void> {
     const { volumes, agent, clock, log } = this.#deps;
     if (mounts.length === 0) return;
@@ -155,13 +158,13 @@ export class TaskVolumes {
     let logged = "";
     let refusedSinceMs: number | undefined;
     await agent.until(() => {
-      const objection = judge();
-      if (objection === undefined) return true;
-      const { reason, passes } = objection;
+      const blocker = findBlocker();
+      if (blocker === undefined) return true;
+      const { reason, isTransient } = blocker;
       if (reason !== logged) log.info({ taskId: task.id, reason }, "a task waits for a volume");
       logged = reason;
-      refusedSinceMs = passes ? undefined : (refusedSinceMs ?? clock.monotonic());
-      if (refusedSinceMs === undefined || clock.monotonic() - refusedSinceMs < patienceMs) {
+      refusedSinceMs = isTransient ? undefined : (refusedSinceMs ?? clock.monotonic());
+      if (refusedSinceMs === undefined || clock.monotonic() - refusedSinceMs < rejectAfterMs) {
         return false;
       }
       throw failedPrecondition(reason);

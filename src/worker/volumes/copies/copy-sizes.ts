@@ -56,7 +56,7 @@ export interface Circumstances {
   /** The figures of the disk; NaN if they are unknown. */
   readonly usedBytes: number;
   readonly freeBytes: number;
-  /** Half of the places are first offered to these volumes. */
+  /** These volumes have priority for half of the concurrent measurements. */
   readonly isUrgent: (name: string) => boolean;
   /** Only these volumes are measured early. */
   readonly isMounted: (name: string) => boolean;
@@ -74,7 +74,7 @@ export class CopySizes {
   readonly #dueAtMs = new Map<string, number>();
   readonly #running = new Set<string>();
   /** Those that may be measured early, the likeliest first. */
-  #suspects: Folder[] = [];
+  #earlyCandidates: Folder[] = [];
   #anonymous: readonly Folder[] = [];
   /** The use of the disk that the sizes do not explain. */
   #otherBytes = Number.NaN;
@@ -122,22 +122,22 @@ export class CopySizes {
     const idle = folders.filter(
       ({ id, state }) => state !== "COPY_EXTERNAL" && !this.#running.has(id),
     );
-    this.#chooseSuspects(idle, now);
+    this.#chooseEarlyCandidates(idle, now);
     this.#measureEarly(now.freeBytes);
     const due = idle
-      .filter((one) => dueAtMs(one) <= nowMs && !this.#running.has(one.id))
+      .filter((folder) => dueAtMs(folder) <= nowMs && !this.#running.has(folder.id))
       .sort((a, b) => dueAtMs(a) - dueAtMs(b));
-    for (const one of due) if (one.isEmpty) this.#note(one, "0", 0);
+    for (const folder of due) if (folder.isEmpty) this.#note(folder, "0", 0);
     const filled = due.filter(({ isEmpty }) => !isEmpty);
     const urgent = filled.filter(({ name }) => now.isUrgent(name)).slice(0, runningMax / 2);
     const next = [...new Set([...urgent, ...filled])].slice(0, runningMax - this.#running.size);
-    for (const one of next) void this.#measure(one, now.freeBytes);
+    for (const folder of next) void this.#measure(folder, now.freeBytes);
   }
 
-  #chooseSuspects(idle: readonly Folder[], { isMounted }: Circumstances): void {
+  #chooseEarlyCandidates(idle: readonly Folder[], { isMounted }: Circumstances): void {
     const rank = ({ endedAtMs, hasChanged }: Measured) =>
       endedAtMs - (hasChanged ? headStartMs : 0);
-    this.#suspects = idle
+    this.#earlyCandidates = idle
       .flatMap((folder) => {
         const { name, isEmpty, state = "COPY_ACTIVE" } = folder;
         if (isEmpty || state !== "COPY_ACTIVE" || !isMounted(name)) return [];
@@ -148,11 +148,11 @@ export class CopySizes {
       .map(({ folder }) => folder);
   }
 
-  // They take half of the places at most, and follow each other without waiting for the next call.
+  // Early measurements use at most half of `runningMax`, and follow each other without waiting for the next call.
   #measureEarly(freeBytes: number): void {
     const disk = { otherBytes: this.#otherBytes, freeBytes };
     while (this.#running.size < runningMax / 2) {
-      const folder = this.#suspects.shift();
+      const folder = this.#earlyCandidates.shift();
       if (folder === undefined) return;
       const last = this.#running.has(folder.id) ? undefined : this.#results.get(folder.id);
       if (last && this.#early.admit(last, disk, this.#clock.monotonic()))

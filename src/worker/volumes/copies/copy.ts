@@ -13,7 +13,7 @@ export interface Copy extends Partial<Generation> {
   readonly dataPath: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly isEmpty: boolean;
-  /** Set for a kept volume: whether no task has written a file to it. */
+  /** Set for a managed volume: whether no task has written a file to it. */
   readonly isUntouched?: boolean;
   /** Set for a copy of such a volume that is set aside, if a task has written to it. */
   readonly hasWrites?: boolean;

@@ -1,4 +1,4 @@
-/** Early measurements may take this share of the time, of which so much can be saved up. */
+/** A token bucket: the share of the time that early measurements may take, and the largest burst. */
 const budget = { share: 0.1, savedMsMax: 120_000 };
 const pauseMs = 3_000;
 /** A smaller change of a disk or volume is not worth a look. */
@@ -31,11 +31,11 @@ export class EarlyMeasures {
     const earnedMs = (nowMs - this.#countedAtMs) * budget.share;
     this.#savedMs = Math.min(budget.savedMsMax, this.#savedMs + earnedMs);
     this.#countedAtMs = nowMs;
-    const mark = Math.max(changeBytesMin, disk.freeBytes * changeShare);
-    const hasMoved = Math.abs(disk.otherBytes - last.otherBytes) >= mark;
-    // Large volumes at rest must leave enough for the one that grows.
-    const keptMs = last.hasChanged ? 0 : budget.savedMsMax / 2;
-    if (!hasMoved || nowMs - last.endedAtMs < pauseMs || this.#savedMs - last.tookMs < keptMs)
+    const thresholdBytes = Math.max(changeBytesMin, disk.freeBytes * changeShare);
+    const hasMoved = Math.abs(disk.otherBytes - last.otherBytes) >= thresholdBytes;
+    // Half of the budget is reserved for volumes that changed last time.
+    const reserveMs = last.hasChanged ? 0 : budget.savedMsMax / 2;
+    if (!hasMoved || nowMs - last.endedAtMs < pauseMs || this.#savedMs - last.tookMs < reserveMs)
       return false;
     this.#savedMs -= last.tookMs;
     return true;

@@ -2,7 +2,7 @@ import { lstat, opendir, readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { writeFileAtomic } from "../../../base/atomic-file.ts";
 
-// A kept volume has no data until a task writes a file. The file `given` beside the data has a line for each file that
+// A managed volume has no data until a task writes a file. The file `given` beside the data has a line for each file that
 // came from the image or the project. The file `covered` has one for each mount point. In any doubt a volume has data.
 
 /** A volume with more files and folders counts as data, so that a look at it stays cheap. */
@@ -12,13 +12,15 @@ const entriesMax = 256;
 export async function isUntouched(dataPath: string): Promise<boolean> {
   const given = await readGiven(dataPath);
   const found = await listFiles(dataPath, given.size, await readCovered(dataPath, given));
-  return found?.size === given.size && [...found].every(([path, one]) => given.get(path) === one);
+  return (
+    found?.size === given.size && [...found].every(([path, stamp]) => given.get(path) === stamp)
+  );
 }
 
-/** Runs `give`, whose files do not count as data. No task may be able to create a file meanwhile. */
-export async function giveFiles(dataPath: string, give: () => Promise<void>): Promise<void> {
+/** Runs `seed`, whose files do not count as data. No task may be able to create a file meanwhile. */
+export async function giveFiles(dataPath: string, seed: () => Promise<void>): Promise<void> {
   const wasUntouched = await isUntouched(dataPath);
-  await give();
+  await seed();
   if (!wasUntouched) return;
   const given = await readGiven(dataPath);
   const found = await listFiles(dataPath, entriesMax, await readCovered(dataPath, given));

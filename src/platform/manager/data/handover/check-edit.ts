@@ -47,14 +47,18 @@ export function checkStackEdit(
     warnings: [
       ...warnings,
       ...deleted,
-      ...requested.flatMap((spec) => unkeptWarning(view, spec, { imageVolumes })),
+      ...requested.flatMap((spec) => unmanagedVolumeWarning(view, spec, { imageVolumes })),
     ],
     changes: [...changes, ...deleted],
   };
 }
 
 // A release takes a service of `stack deploy` over without a restart, and so without the label that keeps its VOLUMEs.
-function unkeptWarning(view: StoreView, spec: ServiceSpec, plan: PlannedImages): string | [] {
+function unmanagedVolumeWarning(
+  view: StoreView,
+  spec: ServiceSpec,
+  plan: PlannedImages,
+): string | [] {
   if (isOfCompose(spec.task) || isJob({ spec })) return [];
   const paths = keptFoldersOf(spec.task, imageVolumesOf(view.all("node"), spec.task, plan) ?? []);
   if (paths.length === 0) return [];
@@ -63,8 +67,8 @@ function unkeptWarning(view: StoreView, spec: ServiceSpec, plan: PlannedImages):
 
 /** Pure: the warnings for a request that creates or updates one service. `view` does not have the spec yet. */
 export function checkServiceEdit(view: StoreView, spec: ServiceSpec): string[] {
-  const writes = (one: ServiceSpec | null | undefined) =>
-    hasNamedVolumes(one?.task) || one?.task?.container?.mounts.length;
+  const writes = (version: ServiceSpec | null | undefined) =>
+    hasNamedVolumes(version?.task) || version?.task?.container?.mounts.length;
   if (!writes(spec) && !writes(dataOwnerNamed(view, nameOf(spec))?.spec)) return [];
   return check(view, { stack: stackOfSpec(spec), requested: [spec], isWhole: false }, []).warnings;
 }

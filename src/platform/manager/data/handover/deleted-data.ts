@@ -27,7 +27,7 @@ function exists(view: StoreView, name: string): boolean {
   const volumes = view.volumesNamed(name);
   const discarded = volumes.flatMap(({ discardedCopyIds }) => discardedCopyIds);
   return (
-    volumes.some((one) => one.home || one.transfer || currentUsersOf(one).length > 0) ||
+    volumes.some((volume) => volume.home || volume.transfer || currentUsersOf(volume).length > 0) ||
     copiesOf(view.all("node"), name).some(({ copy }) => !discarded.includes(copy.id))
   );
 }

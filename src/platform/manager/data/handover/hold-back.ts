@@ -1,9 +1,9 @@
-import { namesOf } from "../../../../model/handover/storages.ts";
 import { overlapsAny } from "../../../../api/syntax/storage-path.ts";
 import { must } from "../../../../base/assert.ts";
 import type { DockerDeploy } from "../../../../gen/skep/DockerDeploy.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import { heldPathsOf } from "../../../../model/handover/bars.ts";
+import { namesOf } from "../../../../model/handover/storages.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { areAlike, nameOf, overlap, usesOf } from "./edit.ts";
 import { neighboursOf, takeOver } from "./take-over.ts";
@@ -14,31 +14,31 @@ import { neighboursOf, takeOver } from "./take-over.ts";
 /** Bars a service that a deploy has just created, if it may be another one under a new name. */
 export function holdBack(tx: Transaction, id: string, { serviceIds }: DockerDeploy): void {
   const service = must(tx.get("service", id), "the new service");
-  const rivals = rivalsOf(tx, service, serviceIds);
-  if (rivals[0] === undefined) return;
-  const yielded = [...new Set(rivals.map(({ path }) => path))];
+  const conflicts = conflictsOf(tx, service, serviceIds);
+  if (conflicts[0] === undefined) return;
+  const yielded = [...new Set(conflicts.map(({ path }) => path))];
   const handover = {
     awaitedServiceIds: [],
     ...service.handover,
     yielded,
-    heldBackBy: rivals[0].name,
+    heldBackBy: conflicts[0].name,
   };
   tx.update("service", { ...service, handover });
 }
 
-/** After a write of the service `id`, starts those whose rivals have let go, or are in the same files after all. */
+/** After a write of the service `id`, starts held services whose conflict has ended, or turns out to be intended. */
 export function endHolds(tx: Transaction, id: string, deploy?: DockerDeploy | null): void {
   const written = [...(deploy?.serviceIds ?? []), id];
   const held = [...tx.all("service")].filter(
-    (one) => one.handover?.heldBackBy && !one.pendingDelete,
+    (service) => service.handover?.heldBackBy && !service.pendingDelete,
   );
   for (const service of held) {
-    if (rivalsOf(tx, service, written.includes(service.id) ? written : []).length > 0) continue;
+    if (conflictsOf(tx, service, written.includes(service.id) ? written : []).length > 0) continue;
     tx.update("service", { ...service, ...takeOver(tx, service, service.handover?.yielded ?? []) });
   }
 }
 
-function rivalsOf(
+function conflictsOf(
   view: StoreView,
   service: Service,
   inSameFiles: readonly string[],

@@ -38,7 +38,7 @@ export interface DataChange {
 }
 
 /** One slot of a service before and after an edit. */
-interface Pair extends PlannedImages {
+interface SlotEdit extends PlannedImages {
   readonly old: Service;
   readonly spec: ServiceSpec;
   readonly before: readonly DataRecord[];
@@ -48,28 +48,28 @@ interface Pair extends PlannedImages {
 /** Pure: compares the records of all paths before and after an edit, and says how to get back what is left behind. */
 export function dataChangesOf(view: StoreView, edit: Edit): DataChange[] {
   const gained = gainedUses(edit);
-  const pairs = edit.requested.flatMap((spec) =>
-    predecessorsOf(view, edit, spec).flatMap((old) => pairsOf(view, old, spec, gained, edit)),
+  const slotEdits = edit.requested.flatMap((spec) =>
+    predecessorsOf(view, edit, spec).flatMap((old) => slotEditsOf(view, old, spec, gained, edit)),
   );
-  return pairs.flatMap((pair) =>
-    pair.before
+  return slotEdits.flatMap((slotEdit) =>
+    slotEdit.before
       .filter((record) => !record.isReadOnly || isLastUse(edit, record))
-      .filter((record) => pair.old.id !== "" || !isStillUsed(pairs, pair, record))
+      .filter((record) => slotEdit.old.id !== "" || !isStillUsed(slotEdits, slotEdit, record))
       .flatMap((record): DataChange[] => {
         const { path } = record;
-        const start = `service ${nameOf(pair.spec)}`;
+        const start = `service ${nameOf(slotEdit.spec)}`;
         const source = record.copyFrom?.name ?? record.source;
         const host = (record.folder ?? view.get("volume", source.split("/")[0] ?? "")?.home)
           ?.hostname;
         const left = (cause: string) => ({
-          text: `${start} ${cause} is left behind in ${source}${host ? ` on node ${host}` : ""}; ${wayBack(view, edit, pair, record)}`,
+          text: `${start} ${cause} is left behind in ${source}${host ? ` on node ${host}` : ""}; ${undoAdvice(view, edit, slotEdit, record)}`,
           isLeft: true,
         });
-        const next = pair.after.find((one) => one.path === path);
+        const next = slotEdit.after.find((candidate) => candidate.path === path);
         if (next?.source === record.source || next?.copyFrom?.name !== source)
-          return lossesOf(view, pair, record, next).map(left);
+          return lossesOf(view, slotEdit, record, next).map(left);
         const copied = `has data in ${path}, which is copied into its new mount there`;
-        if (isContested(pairs, pair, next))
+        if (racesWithOtherTask(slotEdits, slotEdit, next))
           return [left(`${copied} only if no other task fills that first: otherwise it`)];
         if (!allNodesCopy(view) || mayHaveFiles(view, edit, next))
           return [left(`${copied} only if that has no files: otherwise it`)];
@@ -81,21 +81,22 @@ export function dataChangesOf(view: StoreView, edit: Edit): DataChange[] {
 // The beginnings of sentences that say which part of a record's data the service no longer finds.
 function lossesOf(
   view: StoreView,
-  pair: Pair,
+  slotEdit: SlotEdit,
   record: DataRecord,
   next: DataRecord | undefined,
 ): string[] {
-  const [{ before, after }, { path, source }] = [pair, record];
-  const below = after.filter((one) => one.path.startsWith(`${path}/`));
-  const parts = below.filter((one) => one.source === source + one.path.slice(path.length));
+  const [{ before, after }, { path, source }] = [slotEdit, record];
+  const below = after.filter((inner) => inner.path.startsWith(`${path}/`));
+  const parts = below.filter((inner) => inner.source === source + inner.path.slice(path.length));
   const data =
-    parts.length > 0 ? `all outside ${parts.map((one) => one.path).join(" and ")}` : "the data";
+    parts.length > 0 ? `all outside ${parts.map((part) => part.path).join(" and ")}` : "the data";
   if (next === undefined) {
     const isWithin = after.some(
-      (one) =>
-        path.startsWith(`${one.path}/`) && source === one.source + path.slice(one.path.length),
+      (outer) =>
+        path.startsWith(`${outer.path}/`) &&
+        source === outer.source + path.slice(outer.path.length),
     );
-    return isWithin && !hasVolumeAt(view, pair, path)
+    return isWithin && !hasVolumeAt(view, slotEdit, path)
       ? []
       : [`no longer has ${describeStorage(source)} at ${path}: ${data}`];
   }
@@ -104,15 +105,18 @@ function lossesOf(
       describeStorage(next.source === source ? locationOf(view, shown) : shown.source);
     return [`gets ${describe(next)} at ${path} instead of ${describe(record)}: ${data}`];
   }
-  if (leavesFolder(view, pair, record))
+  if (leavesFolder(view, slotEdit, record))
     return [`may no longer run where it has written ${path}: unless you have copied the data, it`];
   return below
     .filter(
-      (one) =>
-        !one.isReadOnly && !parts.includes(one) && !before.some((other) => other.path === one.path),
+      (inner) =>
+        !inner.isReadOnly &&
+        !parts.includes(inner) &&
+        !before.some((other) => other.path === inner.path),
     )
     .map(
-      (one) => `gets ${describeStorage(one.source)} at ${one.path}: whatever it has written there`,
+      (inner) =>
+        `gets ${describeStorage(inner.source)} at ${inner.path}: whatever it has written there`,
     );
 }
 
@@ -136,7 +140,11 @@ function locationOf(view: StoreView, record: DataRecord, home = record.folder): 
   return nodes.map((node) => locationOn(node, path).path).find((found) => found !== path) ?? path;
 }
 
-function leavesFolder(view: StoreView, { old, spec, after }: Pair, record: DataRecord): boolean {
+function leavesFolder(
+  view: StoreView,
+  { old, spec, after }: SlotEdit,
+  record: DataRecord,
+): boolean {
   const node = view.get("node", record.folder?.nodeId ?? "");
   return (
     after.some((next) => isSameData(view, record, next)) &&
@@ -145,35 +153,43 @@ function leavesFolder(view: StoreView, { old, spec, after }: Pair, record: DataR
   );
 }
 
-function hasVolumeAt(view: StoreView, pair: Pair, path: string): boolean {
-  const { task } = pair.spec;
-  return keptFoldersOf(task, imageVolumesOf(view.all("node"), task, pair) ?? []).includes(path);
+function hasVolumeAt(view: StoreView, slotEdit: SlotEdit, path: string): boolean {
+  const { task } = slotEdit.spec;
+  return keptFoldersOf(task, imageVolumesOf(view.all("node"), task, slotEdit) ?? []).includes(path);
 }
 
-// A service that only reads a volume of its stack may have written it earlier.
+// Dropping a read-only mount leaves data behind only if no other service mounts that volume of the stack.
 function isLastUse({ stack, after }: Edit, { source }: DataRecord): boolean {
   const mounts = after.flatMap(({ task }) => task?.container?.mounts ?? []);
-  const sources = mounts.map((one) => one.source);
+  const sources = mounts.map((mount) => mount.source);
   return source.startsWith(`${stack}_`) && !overlapsAny(source, sources);
 }
 
-// The way back to the predecessor that runs is the shorter one.
+// If both a removed and a running predecessor had this data, it is reported once, for the running one.
 function isStillUsed(
-  pairs: readonly Pair[],
-  { spec }: Pair,
+  slotEdits: readonly SlotEdit[],
+  { spec }: SlotEdit,
   { path, source }: DataRecord,
 ): boolean {
-  return pairs
-    .filter((one) => one.spec === spec && one.old.id !== "")
-    .some(({ before }) => before.some((one) => one.path === path && one.source === source));
+  return slotEdits
+    .filter((slotEdit) => slotEdit.spec === spec && slotEdit.old.id !== "")
+    .some(({ before }) =>
+      before.some((record) => record.path === path && record.source === source),
+    );
 }
 
 // Other replicas do not wait for the copy, and neither does a service that brings data of its own.
-function isContested(pairs: readonly Pair[], own: Pair, { source }: DataRecord): boolean {
-  return pairs.some(
-    (pair) =>
-      pair !== own &&
-      pair.after.some((one) => one.source === source && (one.copyFrom || pair.spec === own.spec)),
+function racesWithOtherTask(
+  slotEdits: readonly SlotEdit[],
+  own: SlotEdit,
+  { source }: DataRecord,
+): boolean {
+  return slotEdits.some(
+    (slotEdit) =>
+      slotEdit !== own &&
+      slotEdit.after.some(
+        (record) => record.source === source && (record.copyFrom || slotEdit.spec === own.spec),
+      ),
   );
 }
 
@@ -181,29 +197,35 @@ function isContested(pairs: readonly Pair[], own: Pair, { source }: DataRecord):
 function predecessorsOf(view: StoreView, edit: Edit, spec: ServiceSpec): Service[] {
   const own = dataOwnerNamed(view, nameOf(spec));
   const renamed = own?.id ? undefined : renamedService(view, edit, spec);
-  return [own, renamed].flatMap((one) => (one && !sameServiceSpec(one.spec, spec) ? one : []));
+  return [own, renamed].flatMap((service) =>
+    service && !sameServiceSpec(service.spec, spec) ? service : [],
+  );
 }
 
-function pairsOf(
+function slotEditsOf(
   view: StoreView,
   old: Service,
   spec: ServiceSpec,
   gained: readonly Use[],
   { imageVolumes }: Edit,
-): Pair[] {
+): SlotEdit[] {
   const own = dataOwnerNamed(view, nameOf(spec));
   // A volume that goes to another service no longer stands in for a VOLUME.
   const had = pathsOf(writerOf(old.spec));
   const given = gained.map(({ path }) => path).filter((path) => overlapsAny(path, had));
   const yielded = [...(own?.handover?.yielded ?? []), ...given];
   const next = { id: "", ...own, spec, imageVolumes, handover: { yielded, awaitedServiceIds: [] } };
-  return [...new Set([old, next].flatMap((one) => recordedSlotsOf(view, one)))].map((slot) => ({
-    old,
-    spec,
-    imageVolumes,
-    after: recordsOf(view, next, slot),
-    before: recordsOf(view, old, slot).filter((record) => old.id !== "" || isStored(view, record)),
-  }));
+  return [...new Set([old, next].flatMap((service) => recordedSlotsOf(view, service)))].map(
+    (slot) => ({
+      old,
+      spec,
+      imageVolumes,
+      after: recordsOf(view, next, slot),
+      before: recordsOf(view, old, slot).filter(
+        (record) => old.id !== "" || isStored(view, record),
+      ),
+    }),
+  );
 }
 
 // A service that the edit removes, and that has run the same program or has had a mount at the same path.
@@ -212,15 +234,20 @@ function renamedService(
   { stack, before, after }: Edit,
   spec: ServiceSpec,
 ): Service | undefined {
-  const traitsOf = (one: ServiceSpec) => [
-    programOf(one.task?.container?.image ?? "", stack),
-    ...usesOf([one]).map(({ mount }) => targetOf(mount)),
+  const traitsOf = (candidate: ServiceSpec) => [
+    programOf(candidate.task?.container?.image ?? "", stack),
+    ...usesOf([candidate]).map(({ mount }) => targetOf(mount)),
   ];
-  const gone = before.filter((one) => !after.some((other) => nameOf(other) === nameOf(one)));
-  const alike = gone.find((one) => traitsOf(one).some((trait) => traitsOf(spec).includes(trait)));
+  const gone = before.filter(
+    (candidate) => !after.some((other) => nameOf(other) === nameOf(candidate)),
+  );
+  const alike = gone.find((candidate) =>
+    traitsOf(candidate).some((trait) => traitsOf(spec).includes(trait)),
+  );
   return alike && view.byName("service", nameOf(alike));
 }
 
+/** Whether a new mount may already have files when the data of an anonymous volume would be copied into it. */
 function mayHaveFiles(
   view: StoreView,
   { stack, before, after }: Edit,
@@ -246,16 +273,16 @@ function mayHaveFiles(
   return isFilled || usesOf([...before, ...earlier]).some(isNear) || writers.some(bringsFiles);
 }
 
-function wayBack(
+function undoAdvice(
   view: StoreView,
   { stack, isWhole }: Edit,
-  pair: Pair,
+  slotEdit: SlotEdit,
   record: DataRecord,
 ): string {
-  const { old, after } = pair;
-  if (leavesFolder(view, pair, record))
+  const { old, after } = slotEdit;
+  if (leavesFolder(view, slotEdit, record))
     return `the constraint node.hostname==${record.folder?.hostname} returns to it`;
-  const hasIt = ({ name, spec }: ReleaseStep) =>
+  const hasRecord = ({ name, spec }: ReleaseStep) =>
     name === nameOf(old.spec) &&
     recordsOf(view, { ...old, spec }, record.slot).some(
       ({ path, source, location }) =>
@@ -263,7 +290,9 @@ function wayBack(
     );
   if (!isWhole && old.id !== "")
     return `\`skep service rollback ${nameOf(old.spec)}\` returns to it`;
-  const release = releasesOf(view, stack).find((one) => hasSucceeded(one) && one.steps.some(hasIt));
+  const release = releasesOf(view, stack).find(
+    (release) => hasSucceeded(release) && release.steps.some(hasRecord),
+  );
   const way = release
     ? `\`skep stack rollback ${stack} --to ${release.number}\` returns to it`
     : "to keep using it, mount it as before";

@@ -37,11 +37,11 @@ export function checkOtherStacks(
     const hasRun =
       overlapsAny(use.path, had) ||
       volumes.some(({ users }) =>
-        users.some((one) => one.hasUsed && one.service === nameOf(use.spec)),
+        users.some((user) => user.hasUsed && user.service === nameOf(use.spec)),
       );
     const original = hasRun
       ? undefined
-      : others.find((one) => isCopy(use, edit.after, one, foreign));
+      : others.find((other) => isCopyOfStack(use, edit.after, other, foreign));
     if (original !== undefined) throw secondCopy(use, original);
     const start = `service ${nameOf(use.spec)} will write ${describeStorage(use.path)}`;
     const way = "unless they are meant to share it, give it another name, or mount it read-only";
@@ -61,7 +61,7 @@ export function checkOtherStacks(
  * if a release has plainly renamed that service, and would not remove it.
  */
 export function checkStrays(edit: Edit): string[] {
-  const strays = usesOf(
+  const orphans = usesOf(
     edit.after.filter((spec) => !edit.requested.includes(spec) && spec.replicated?.replicas !== 0),
   );
   // `service run` makes a service without tasks, which replaces nothing.
@@ -69,10 +69,10 @@ export function checkStrays(edit: Edit): string[] {
     ({ spec }) => edit.isWhole || spec.replicated?.replicas !== 0,
   );
   return gained.flatMap((use) =>
-    strays
-      .filter((stray) => overlap([], use, stray))
-      .flatMap((stray) => {
-        const [name, isRenamed] = [nameOf(stray.spec), areTwins(use, stray)];
+    orphans
+      .filter((orphan) => overlap([], use, orphan))
+      .flatMap((orphan) => {
+        const [name, isRenamed] = [nameOf(orphan.spec), areTwins(use, orphan)];
         const start = `service ${nameOf(use.spec)} would write ${describeStorage(use.path)} beside service ${name}`;
         const way = `if it replaces that one, deploy with --prune, or first run \`skep service rm ${name}\``;
         if (!edit.isWhole) return isRenamed ? `${start}, which runs the same program: ${way}` : [];
@@ -103,8 +103,8 @@ export function checkHeirs(view: StoreView, edit: Edit): string[] {
   );
 }
 
-// Staging often has a service more or less than production, and may be a rename ahead of it.
-function isCopy(
+// Two stacks come from one project if most service names agree. Staging may have added, removed or renamed a service.
+function isCopyOfStack(
   use: Use,
   own: readonly ServiceSpec[],
   other: Use,

@@ -18,55 +18,57 @@ import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { type Goals, goalsOf } from "./goals.ts";
 
 /** A service with its new spec. It need not be stored yet. */
-type Taker = Pick<Service, "id" | "spec" | "handover">;
+type NewWriter = Pick<Service, "id" | "spec" | "handover">;
 
 /** Pure: the paths that a service begins to write with a spec. */
 export function gainedPaths(service: Service | undefined, spec: ServiceSpec | null): string[] {
   const held = heldPathsOf(service);
   return wantedPathsOf(spec).filter(
-    (path) => !held.some((one) => path === one || path.startsWith(`${one}/`)),
+    (path) => !held.some((folder) => path === folder || path.startsWith(`${folder}/`)),
   );
 }
 
 /**
- * Makes the services of the taker's stack yield those of the paths that they no longer want, or will not want with their
- * goals. Returns what the taker must store so that its tasks wait for theirs.
+ * Makes the services of the new writer's stack yield those of the paths that they no longer want, or will not want with their
+ * goals. Returns what the new writer must store so that its tasks wait for theirs.
  */
 export function takeOver(
   tx: Transaction,
-  taker: Taker,
+  newWriter: NewWriter,
   paths: readonly string[],
   goals: Goals = new Map(),
 ): Pick<Service, "handover"> {
   if (paths.length === 0) return {};
   const nodes = [...tx.all("node")];
-  for (const other of neighboursOf(tx, taker)) {
+  for (const other of neighboursOf(tx, newWriter)) {
     const wanted = pathsToKeep(tx, other, goals);
     const possible = possiblePathsOf(tx, other);
-    const given = paths.filter((path) => overlapsAny(path, possible) && !overlapsAny(path, wanted));
+    const yieldedPaths = paths.filter(
+      (path) => overlapsAny(path, possible) && !overlapsAny(path, wanted),
+    );
     const underOtherNames = possible.filter(
       (path) =>
         !overlapsAny(path, paths) &&
         overlapsOnNodes(nodes, path, paths) &&
         !overlapsOnNodes(nodes, path, wanted),
     );
-    yieldPaths(tx, other, [...given, ...underOtherNames]);
+    yieldPaths(tx, other, [...yieldedPaths, ...underOtherNames]);
   }
-  // A service is gone before its tasks if their node is down, so this cannot go by the services.
+  // A service is gone before its tasks if their node is down, so this iterates over the tasks.
   const awaited = new Set<string>();
-  const all = wantedPathsOf(taker.spec);
+  const all = wantedPathsOf(newWriter.spec);
   for (const task of tx.all("task")) {
     const { serviceId, spec } = task;
     if (!spec?.container?.mounts.length || !mayStillRun(task)) continue;
-    if (serviceId === "" || serviceId === taker.id || awaited.has(serviceId)) continue;
-    const concerned = taker.handover?.awaitedServiceIds.includes(serviceId) ? all : paths;
+    if (serviceId === "" || serviceId === newWriter.id || awaited.has(serviceId)) continue;
+    const concerned = newWriter.handover?.awaitedServiceIds.includes(serviceId) ? all : paths;
     const ownNode = nodes.filter(({ id }) => id === task.nodeId);
     const written = pathsOf(task).filter((path) => overlapsOnNodes(ownNode, path, concerned));
-    if (written.some((path) => !isBesideOwner(tx, task, taker, path))) awaited.add(serviceId);
+    if (written.some((path) => !isBesideOwner(tx, task, newWriter, path))) awaited.add(serviceId);
   }
   const awaitedServiceIds = [...awaited].filter((id) => isLeaving(tx.get("service", id)));
-  const yielded = (taker.handover?.yielded ?? []).filter((path) => !overlapsAny(path, paths));
-  const isNeeded = Boolean(taker.handover) || awaitedServiceIds.length > 0;
+  const yielded = (newWriter.handover?.yielded ?? []).filter((path) => !overlapsAny(path, paths));
+  const isNeeded = Boolean(newWriter.handover) || awaitedServiceIds.length > 0;
   return isNeeded ? { handover: { yielded, awaitedServiceIds } } : {};
 }
 
@@ -76,13 +78,13 @@ export function takeOver(
  */
 export function takeOverAlone(
   tx: Transaction,
-  taker: Taker,
+  newWriter: NewWriter,
   before?: Service,
 ): Pick<Service, "handover"> {
   const isWithheld = (path: string) =>
     before && overlapsAny(path, wantedPathsOf(before.spec)) && successorAt(tx, before, path);
-  const paths = gainedPaths(before, taker.spec).filter((path) => !isWithheld(path));
-  return takeOver(tx, taker, paths, goalsOf(tx, stackOfSpec(taker.spec)));
+  const paths = gainedPaths(before, newWriter.spec).filter((path) => !isWithheld(path));
+  return takeOver(tx, newWriter, paths, goalsOf(tx, stackOfSpec(newWriter.spec)));
 }
 
 /** Pure: the service that holds a path which this one has yielded. */
@@ -103,24 +105,25 @@ export function yieldPaths(tx: Transaction, service: Service, paths: readonly st
 }
 
 /** The other services of the same stack. No service makes one of another stack yield. */
-export function neighboursOf(view: StoreView, { id, spec }: Taker): Service[] {
+export function neighboursOf(view: StoreView, { id, spec }: NewWriter): Service[] {
   return [...view.all("service")].filter(
     (other) =>
       other.id !== id && !other.pendingDelete && stackOfSpec(other.spec) === stackOfSpec(spec),
   );
 }
 
-/** Pure: what a service writes with its goal. It gives up an heir only if the running release takes that mount from it. */
+/** Pure: what a service writes with its goal. That includes volumes into which its anonymous data has moved,
+ * unless the running release removes their mounts. */
 export function pathsToKeep(view: StoreView, service: Service, goals: Goals): string[] {
   const goal = goals.has(service.id) ? goals.get(service.id) : service.spec;
-  const heirs = service.kept
+  const destinations = service.kept
     ? heirsInUse(view, { ...service, spec: goal ?? null }).map(({ name }) => name)
     : [];
-  const [release] = heirs.length > 0 ? releasesOf(view, stackOfSpec(service.spec)) : [];
+  const [release] = destinations.length > 0 ? releasesOf(view, stackOfSpec(service.spec)) : [];
   const before = release?.steps.find(({ serviceId }) => serviceId === service.id)?.before;
   return [
     ...wantedPathsOf(goal),
-    ...heirs.filter((name) => !overlapsAny(name, pathsOf(writerOf(before)))),
+    ...destinations.filter((name) => !overlapsAny(name, pathsOf(writerOf(before)))),
   ];
 }
 
@@ -131,10 +134,10 @@ function possiblePathsOf(view: StoreView, { id, spec, previousSpec }: Service): 
   return writers.flatMap(pathsOf);
 }
 
-// A guest that has been writing beside the taker's stack hands nothing over to it.
-function isBesideOwner(view: StoreView, task: Task, taker: Taker, path: string): boolean {
+// A task of another stack that already shares the volume with this one keeps doing so, and need not be awaited.
+function isBesideOwner(view: StoreView, task: Task, newWriter: NewWriter, path: string): boolean {
   const [name = ""] = path.split("/");
-  return neighboursOf(view, taker)
+  return neighboursOf(view, newWriter)
     .flatMap(({ id }) => view.tasksOfService(id))
     .some(
       (own) =>

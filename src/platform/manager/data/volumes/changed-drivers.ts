@@ -25,11 +25,11 @@ export function checkChangedDrivers(
   for (const mount of namedMountsOf(service.spec)) {
     const earlier = mountsBefore.filter(({ source }) => source === mount.source);
     const wanted = storageOf(mount);
-    if (earlier.some((one) => isSameStorage(one, mount))) continue;
+    if (earlier.some((old) => isSameStorage(old, mount))) continue;
     if (wanted.isPlain && earlier.length === 0) continue;
     const isNamed = nameTestOf(mount.source);
     for (const { node, copy } of reachableCopies(view, service.spec)) {
-      const why = isNamed(copy.name) && objection(view, { node, copy }, mount, earlier[0]);
+      const why = isNamed(copy.name) && changeBlocker(view, { node, copy }, mount, earlier[0]);
       if (!why) continue;
       throw failedPrecondition(
         `service ${service.spec?.annotations?.name}: the driver or options of volume ${copy.name} cannot be changed, because on node ${hostnameOf(node)} ${why}`,
@@ -49,13 +49,13 @@ export function appliedVolumesOf(
   const mountsBefore = namedMountsOf(before?.spec ?? null);
   const changed = namedMountsOf(spec)
     .filter((mount) => hasOtherOptions({}, mount.volume?.driverOptions ?? {}))
-    .filter((mount) => !mountsBefore.some((one) => isSameStorage(one, mount)))
+    .filter((mount) => !mountsBefore.some((old) => isSameStorage(old, mount)))
     .map(({ source }) => source);
   // Those that the new spec lacks are kept for a rollback.
-  const kept = (before?.appliedVolumes?.sources ?? []).filter((source) =>
+  const retained = (before?.appliedVolumes?.sources ?? []).filter((source) =>
     [...mountsBefore, ...namedMountsOf(spec)].some((mount) => mount.source === source),
   );
-  const sources = [...new Set([...kept, ...changed])];
+  const sources = [...new Set([...retained, ...changed])];
   return sources.length === 0 ? {} : { appliedVolumes: { sources } };
 }
 
@@ -73,7 +73,7 @@ export function reachableCopies(view: StoreView, spec: ServiceSpec | null): Held
 
 const rename = "give the new volume another name";
 
-function objection(
+function changeBlocker(
   view: StoreView,
   { node, copy }: HeldCopy,
   mount: Mount,

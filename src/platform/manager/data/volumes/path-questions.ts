@@ -17,7 +17,7 @@ import type { Store } from "../../../../store/store.ts";
 const answerMs = 5_000;
 const pollMs = 50;
 /** The paths of a client stay in the question this long, so that their answers are there when its services come. */
-const keptMs = 10 * 60_000;
+const retentionMs = 10 * 60_000;
 
 export interface PathQuestionsDeps {
   readonly store: Pick<Store, "view">;
@@ -75,7 +75,7 @@ export class PathQuestions {
   }
 
   #stillAsked(): string[] {
-    return this.#deps.clock.monotonic() - this.#askedAtMs < keptMs ? this.#asked : [];
+    return this.#deps.clock.monotonic() - this.#askedAtMs < retentionMs ? this.#asked : [];
   }
 }
 

@@ -11,7 +11,7 @@ import type { OrderFollowerDeps } from "./order-follower.ts";
 /** Each round is a write to Raft, so the pause grows by a step while data keeps changing. */
 const pause = { stepMs: 500, maxMs: 5 * 60_000 };
 /** A file with a date in the future hides changes from the fingerprint, so a copy in use advances this often anyway. */
-const anywayMs = 60 * 60_000;
+const forceEveryMs = 60 * 60_000;
 
 export interface GenerationsDeps extends OrderFollowerDeps {
   /** Undefined until the copy was measured. */
@@ -36,11 +36,11 @@ export class Generations {
   readonly #deps: GenerationsDeps;
   #pauseMs = 0;
   #roundAtMs = 0;
-  #anywayAtMs: number;
+  #forceAtMs: number;
 
   constructor(deps: GenerationsDeps) {
     this.#deps = deps;
-    this.#anywayAtMs = deps.clock.monotonic() + anywayMs;
+    this.#forceAtMs = deps.clock.monotonic() + forceEveryMs;
   }
 
   /** Call it before the first report: the last daemon may have ended between writing a generation and syncing it. */
@@ -57,11 +57,11 @@ export class Generations {
     const nowMs = clock.monotonic();
     const lateMs = nowMs - this.#roundAtMs - this.#pauseMs;
     if (lateMs < 0 || copies.disk.isSick) return;
-    const isAnyway = nowMs >= this.#anywayAtMs;
-    if (isAnyway) this.#anywayAtMs = nowMs + anywayMs;
+    const isForced = nowMs >= this.#forceAtMs;
+    if (isForced) this.#forceAtMs = nowMs + forceEveryMs;
     const hasChanged = ({ id, fingerprint }: Copy) =>
       (fingerprintOf(id) ?? fingerprint) !== fingerprint ||
-      (isAnyway && copies.runningWith(id).length > 0);
+      (isForced && copies.runningWith(id).length > 0);
     const due = copies
       .all()
       .filter((copy) => mayAdvance(ordersOf(copy.name), copy) && hasChanged(copy));

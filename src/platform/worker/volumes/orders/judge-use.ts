@@ -6,7 +6,7 @@ import { type CopyFacts, isReplaced, isSentFinally } from "./next-copy-step.ts";
 export interface Objection {
   readonly reason: string;
   /** Whether waiting is likely to help. Otherwise the task is rejected after a short time. */
-  readonly passes: boolean;
+  readonly isTransient: boolean;
 }
 
 export interface VolumeUse {
@@ -19,10 +19,13 @@ export interface VolumeUse {
   readonly copy: CopyFacts | undefined;
 }
 
-/** Pure: what speaks against preparing or starting a task with a named volume; undefined if nothing does. */
+/** Pure: what prevents preparing or starting a task with a named volume; undefined if nothing does. */
 export function judgeUse({ name, service, orders, copy }: VolumeUse): Objection | undefined {
-  const wait = (why: string): Objection => ({ reason: `volume ${name}: ${why}`, passes: true });
-  const refuse = (why: string): Objection => ({ ...wait(why), passes: false });
+  const wait = (why: string): Objection => ({
+    reason: `volume ${name}: ${why}`,
+    isTransient: true,
+  });
+  const refuse = (why: string): Objection => ({ ...wait(why), isTransient: false });
   if (orders === undefined) {
     if (copy?.state === "COPY_EXTERNAL") return undefined;
     return wait("no manager has confirmed yet that this node's copy is the valid one");

@@ -22,9 +22,9 @@ import { describeCopy, limitCopies, nextFreeBytes } from "./inventory.ts";
 import { OrderFollower } from "./order-follower.ts";
 import type { VolumePart } from "./volume-part.ts";
 
-const lookEveryMs = 2_000;
-/** With more volumes, each is looked at less often. */
-const namesPerLook = 50;
+const scanEveryMs = 2_000;
+/** With more volumes, each is scanned less often. */
+const namesPerScan = 50;
 
 export interface VolumeAgentDeps {
   readonly volumes: Pick<Volumes, "copies" | "disks" | "homes" | "users">;
@@ -51,7 +51,7 @@ export class VolumeAgent {
   #freeBytes = 0;
   #hasWarned = false;
   #isUpdateDue = false;
-  #looks: Promise<void> = Promise.resolve();
+  #scans: Promise<void> = Promise.resolve();
   #unsubscribe: () => void = () => {};
 
   constructor(deps: VolumeAgentDeps) {
@@ -71,8 +71,8 @@ export class VolumeAgent {
     this.#parts = parts;
     for (const part of parts) await part.start?.();
     this.#unsubscribe = this.copies.onChange(() => this.reportNow());
-    await this.#look(await this.copies.names());
-    this.#looks = this.#lookRegularly();
+    await this.#scan(await this.copies.names());
+    this.#scans = this.#scanRegularly();
   }
 
   async stop(): Promise<void> {
@@ -81,7 +81,7 @@ export class VolumeAgent {
     this.#orders = undefined;
     this.#unsubscribe();
     await Promise.all(this.#parts.map((part) => part.stop()));
-    await this.#looks;
+    await this.#scans;
     await this.#follower.idle();
   }
 
@@ -114,7 +114,7 @@ export class VolumeAgent {
     this.reportNow();
   }
 
-  /** Sends the inventory to the leader without waiting for the next look, if it has changed. */
+  /** Sends the inventory to the leader without waiting for the next scan, if it has changed. */
   reportNow(): void {
     if (this.#isUpdateDue) return;
     this.#isUpdateDue = true;
@@ -124,7 +124,7 @@ export class VolumeAgent {
     });
   }
 
-  /** Resolves once the condition holds. It is checked when orders, copies or containers change, and at each look. */
+  /** Resolves once the condition holds. It is checked when orders, copies or containers change, and at each scan. */
   async until(condition: () => boolean, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
     while (!condition()) {
@@ -140,14 +140,14 @@ export class VolumeAgent {
     );
   }
 
-  async #lookRegularly(): Promise<void> {
+  async #scanRegularly(): Promise<void> {
     const { clock, log } = this.#deps;
     let names: string[] = [];
     while (!this.#stop.signal.aborted) {
       try {
-        await sleep(clock, pollDelayMs(clock, lookEveryMs), this.#stop.signal);
+        await sleep(clock, pollDelayMs(clock, scanEveryMs), this.#stop.signal);
         if (names.length === 0) names = await this.copies.names();
-        await this.#look(names.splice(0, namesPerLook));
+        await this.#scan(names.splice(0, namesPerScan));
       } catch (error) {
         if (this.#stop.signal.aborted) return;
         log.warn({ err: errorMessage(error) }, "could not look at the volumes");
@@ -155,7 +155,7 @@ export class VolumeAgent {
     }
   }
 
-  async #look(names: readonly string[]): Promise<void> {
+  async #scan(names: readonly string[]): Promise<void> {
     this.hostPaths.lookIfDue();
     await this.copies.look(names);
     await this.#generations.advance();
@@ -169,7 +169,7 @@ export class VolumeAgent {
       isUrgent: (name) => this.#ordersByName.has(name),
       isMounted: (name) => {
         mounted ??= new Set(
-          this.#deps.volumes.users.all().flatMap((one) => (one.isActive ? one.volumes : [])),
+          this.#deps.volumes.users.all().flatMap((user) => (user.isActive ? user.volumes : [])),
         );
         return mounted.has(name);
       },
@@ -202,8 +202,8 @@ export class VolumeAgent {
   #describeCopies(): VolumeCopy[] {
     const { volumes, log } = this.#deps;
     const ordered = new Set([...this.#ordersByName.keys(), ...volumes.homes.names()]);
-    // A kept volume without data is nothing that a task must stay with.
-    const copies = this.copies.all().filter((one) => !one.isUntouched || ordered.has(one.name));
+    // A managed volume is not reported until it is written, so that it does not pin its task.
+    const copies = this.copies.all().filter((copy) => !copy.isUntouched || ordered.has(copy.name));
     if (copies.length === 0) return [];
     const standalone = new Map<string, string[]>();
     const mounted = new Set<string>();

@@ -70,7 +70,7 @@ describe("judgeUse", () => {
   for (const [name, orders, copy, want] of rows) {
     it(`${name}: ${want}`, () => {
       const said = judgeUse({ name: "data", service: "db", orders: orders?.map(anOrder), copy });
-      assert.equal(said === undefined ? "go" : said.passes ? "wait" : "refuse", want);
+      assert.equal(said === undefined ? "go" : said.isTransient ? "wait" : "refuse", want);
     });
   }
 });
