@@ -20,8 +20,15 @@ describe("the data of projects in the simulator", function () {
   });
 
   it("outlasts generated scenarios, or is left behind as the user was told", async () => {
-    const counts = await simulate("--seeds", "12");
-    const required = [...faultKinds, "scenario with data", "deploy fails", "data brought back"];
+    const counts = await simulate("--seeds", "16");
+    const required = [
+      ...faultKinds,
+      "scenario with data",
+      "deploy fails",
+      "data brought back",
+      "refusal",
+      "lost host",
+    ];
     assert.deepEqual(
       required.filter((event) => !counts.includes(`"${event}"`)),
       [],

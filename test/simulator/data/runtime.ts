@@ -88,8 +88,9 @@ export class SimRuntime {
     const script = container.spec.args.at(-1);
     if (script === scripts.migrates)
       writeFileSync(this.#resolve(container, "/data", "/migrated"), "done");
-    if (script === scripts.migrates || script === scripts.fails)
-      this.#host.clock.setTimer(300, () => this.#exit(container, Number(script === scripts.fails)));
+    const fails = script?.endsWith(scripts.fails);
+    if (script === scripts.migrates || fails)
+      this.#host.clock.setTimer(300, () => this.#exit(container, Number(fails)));
   }
 
   wait(id: string, signal?: AbortSignal): Promise<ExitStatus> {
@@ -106,9 +107,10 @@ export class SimRuntime {
     });
   }
 
-  /** The program goes on writing for a while. */
-  async stop(id: string): Promise<ExitStatus> {
+  /** The program goes on writing for a while, unless it is killed. */
+  async stop(id: string, options?: { readonly signal?: string }): Promise<ExitStatus> {
     const container = this.#get(id);
+    if (options?.signal === "SIGKILL") this.#exit(container, 137);
     await this.#takeTime(container.info.state === "running" ? 700 : 10);
     container.isStopping = true;
     if (container.program?.writes === "as it stops") await sleep(this.#daemonClock, lastWriteMs);

@@ -17,6 +17,7 @@ export async function runSeeds(): Promise<boolean> {
     options: {
       from: { type: "string", default: "1" },
       seeds: { type: "string", default: "1" },
+      stride: { type: "string", default: "1" },
       scenario: { type: "string", multiple: true },
       examples: { type: "boolean" },
       transcript: { type: "boolean" },
@@ -30,7 +31,7 @@ export async function runSeeds(): Promise<boolean> {
   const total = scenarios?.length ?? Number(values.seeds);
   let failed = 0;
   for (let at = 0; at < total; at += 1) {
-    const [seed, given] = [Number(values.from) + at, scenarios?.[at]];
+    const [seed, given] = [Number(values.from) + at * Number(values.stride), scenarios?.[at]];
     const scenario = given ?? drawScenario(seed, stepsPerScenario, { hasSharedFolder: true });
     const outcome = await run(seed, scenario);
     for (const event of outcome.events) counts[event] = (counts[event] ?? 0) + 1;

@@ -136,6 +136,10 @@ export const examples: Readonly<Record<string, readonly Step[]>> = {
     deploy({ service: "free", writes: "never" }),
     outage,
   ],
+  "a constraint names a host whose folder has only dotfiles": [
+    deploy(mount("/host/home"), { service: "app", node: "h1" }),
+    { edits: [{ service: "app", node: "h2" }] },
+  ],
   "two services mount one writable file": [
     deploy(files, { service: "side", mounts: { "/app/app.conf": "./app.conf" } }),
     drain,
@@ -157,8 +161,8 @@ export const examples: Readonly<Record<string, readonly Step[]>> = {
   ],
   "a database first saves just before a power cut": [deploy(database, savesLate), outage],
   "a routed service first writes as an update stops it": [
-    deploy(savesLate, { service: "app", isRouted: true, node: "h1" }),
-    deploy({ service: "app", node: "h2" }),
+    deploy(savesLate, { service: "app", isRouted: true }),
+    run("service update -d --force shop_app"),
   ],
   "a service first writes as a drain stops it": [deploy(savesLate), drain],
   "a service first writes as its VOLUME gets a volume": [deploy(savesLate), deploy(mount("one"))],

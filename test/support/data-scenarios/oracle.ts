@@ -1,7 +1,7 @@
 import { appendFileSync, existsSync, mkdirSync } from "node:fs";
 import type { LiveContainer } from "./driver.ts";
 import { filesAt, listed, markersBelow, markersIn, textOf } from "./markers.ts";
-import { databaseImage, firstLineOf, hasProjectFile, type Path, paths } from "./project.ts";
+import { firstLineOf, hasProjectFile, type Path, paths } from "./project.ts";
 
 /** Beyond so many, programs write only at their start, because each visit reads all markers. */
 const markersMax = 20_000;
@@ -15,6 +15,8 @@ export interface Account {
   markers: Set<string>;
   /** It had no marker when the last command began, so that command had no data to warn of. */
   wasEmpty?: boolean;
+  /** The containers that had started after its first writer, but before that wrote as it stopped. */
+  startedEmpty?: readonly string[];
 }
 
 /** What a backup contains. */
@@ -181,10 +183,17 @@ export class MarkerOracle {
       const marker =
         writes && isWritable(program.mounts[path]) ? this.#write(container, path) : undefined;
       if (marker === undefined || !isDue) continue;
-      const markers = this.#accounts.get(keyOf(container, path))?.markers.add(marker);
-      this.hasFirstWrite ||= markers?.size === 1;
-      this.#stored.add(marker);
+      this.#record(container, path, marker);
     }
+  }
+
+  #record(container: LiveContainer, path: Path, marker: string): void {
+    this.#stored.add(marker);
+    const account = this.#accounts.get(keyOf(container, path));
+    if (account?.markers.add(marker).size !== 1) return;
+    this.hasFirstWrite = true;
+    const seen = [...this.#seen];
+    if (container.isStopping()) account.startedEmpty = seen.slice(seen.indexOf(container.id) + 1);
   }
 
   /** The user has asked to delete all data that no service uses. */
@@ -212,14 +221,11 @@ export class MarkerOracle {
     if (!container.isRunning()) return false;
     const markers = new Set(markersIn(settings + rows));
     const missing = [...(account?.markers ?? [])].filter((marker) => !markers.has(marker));
-    // A start-first successor runs before the first write, and can only be replaced afterwards.
-    if (
-      missing.length > 0 &&
-      !isAtRest &&
-      program.writes === "as it stops" &&
-      program.image !== databaseImage
-    )
+    // A start-first successor runs before the first write. It has loaded nothing, so it must be replaced.
+    if (!isChanged && account?.startedEmpty?.includes(id)) {
+      if (isAtRest) this.violations.push(`a task that has started empty runs on: ${key}`);
       return false;
+    }
     // The promise is about what a service has written, so a reader may turn to other data without a warning.
     if (account && (!isChanged || (isWritable(account.source) && !account.wasEmpty)))
       this.#miss(key, source, missing);

@@ -22,6 +22,8 @@ export const paths = Object.keys(sources) as Path[];
 /** The VOLUME paths of each image. */
 export const images = { plain: [], volume: ["/data"], valkey: ["/data"] } as const;
 export const databaseImage = "valkey";
+/** Skep names this label when it refuses a second database server, or holds one back. */
+export const overrideLabel = "skep.second-writer";
 
 /** "job" runs before "app", with the same mount at /data. "agent" is global. "free" must always fail over. */
 export const serviceNames = ["app", "side", "agent", "job", "free"] as const;
@@ -106,7 +108,10 @@ export function filesOf(project: Project, failing?: ServiceName): Record<string,
     return [
       [
         service.isRenamed ? name + renamedSuffix : name,
-        { ...fields, command: ["sh", "-c", name === failing ? scripts.fails : script] },
+        {
+          ...fields,
+          command: ["sh", "-c", serversOf(service) + (name === failing ? scripts.fails : script)],
+        },
       ],
     ];
   });
@@ -164,11 +169,13 @@ function deviceVolumes({ services }: Project): object {
   );
 }
 
-function scriptOf({ image, writes, isRouted }: ProjectService): string {
-  const server = isRouted ? "httpd -p 8000; " : "";
-  const script = server + (writes === "as it stops" ? scripts.stopsSlowly : scripts.serves);
+function scriptOf({ writes }: ProjectService): string {
+  return writes === "as it stops" ? scripts.stopsSlowly : scripts.serves;
+}
+
+function serversOf({ image, isRouted }: ProjectService): string {
   // The image lacks this program, but a command that only sleeps would not count as a database server.
-  return image === databaseImage ? `valkey-server; ${script}` : script;
+  return (image === databaseImage ? "valkey-server; " : "") + (isRouted ? "httpd -p 8000; " : "");
 }
 
 function jobFields({ services }: Project): object {

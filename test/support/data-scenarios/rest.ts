@@ -5,7 +5,7 @@ import type { ServiceJson } from "../../../src/api/wire/service.ts";
 import type { TaskJson } from "../../../src/api/wire/task.ts";
 import { errorMessage } from "../../../src/base/errors.ts";
 import type { Driver } from "./driver.ts";
-import { stack } from "./project.ts";
+import { databaseImage, overrideLabel, stack } from "./project.ts";
 
 const pollMs = 400;
 const pollsMax = 300;
@@ -39,10 +39,13 @@ async function whyBusy(driver: Driver, rest: Rest): Promise<string | undefined> 
   if (away && rest !== "a host is down")
     return `node ${away.Description.Hostname} is ${away.Status.State}`;
   const tasks = await driver.get<TaskJson[]>("/tasks");
-  const containers = (await driver.containers()).map(({ id }) => id);
+  const running = await driver.containers();
+  const containers = running.map(({ id }) => id);
+  const hasServer = running.some(({ program }) => program.image === databaseImage);
   const busy = tasks.find(({ DesiredState, Status, Spec, NodeID }) => {
     if (away && NodeID === away.ID) return false;
-    if (Status.State === "pending" && Status.Err && rest !== "all run") return false;
+    const mayWait = rest !== "all run" || (hasServer && Status.Err?.includes(overrideLabel));
+    if (Status.State === "pending" && Status.Err && mayWait) return false;
     if (Status.State !== "running") return !endStates.includes(Status.State ?? "");
     const hasProgram = Spec.ContainerSpec?.Env?.some((variable) => variable.startsWith("PROGRAM="));
     const isGone = hasProgram && !containers.includes(Status.ContainerStatus?.ContainerID ?? "");

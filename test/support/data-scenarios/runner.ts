@@ -11,6 +11,7 @@ import {
   filesOf,
   type Hostname,
   hostnames,
+  overrideLabel,
   type Project,
   renamedSuffix,
   type ServiceName,
@@ -22,9 +23,6 @@ import type { Fault, Step } from "./step.ts";
 const visitEveryMs = 250;
 /** The manual's limit: the cluster learns of the first write to an anonymous volume within this time. */
 const firstReportMs = 3_000;
-
-/** The refusal of a second database server names this label. */
-const overrideLabel = "skep.second-writer";
 
 export interface Outcome {
   /** Undefined if the promise has held. */
@@ -235,8 +233,7 @@ export class ScenarioRunner {
     await fault;
     await untilAtRest(driver, this.#isHostDown ? "a host is down" : "some may wait");
     const after = await driver.containers();
-    // A detached command does not wait for tasks, so it can fail only by being refused.
-    if (specs && !isOk && (line.includes(" -d ") || output.includes(overrideLabel))) {
+    if (specs && !isOk && isRefusal(line, output)) {
       this.#events.push("refusal");
       if (
         specs !== (await this.#serviceSpecs()) ||
@@ -277,6 +274,11 @@ export class ScenarioRunner {
     });
     this.#events.push(kind);
   }
+}
+
+// A detached command does not wait for tasks, so it can fail only by being refused.
+function isRefusal(line: string, output: string): boolean {
+  return line.includes(" -d ") || (output.includes(overrideLabel) && !output.includes("Deploying"));
 }
 
 // The services that run only under their other name afterwards.
