@@ -1,9 +1,8 @@
-import { isWithin } from "../api/syntax/storage-path.ts";
 import { posix } from "node:path";
 import { engineOf, exclusiveDirectoryOf, isDatabaseService } from "../api/syntax/database.ts";
 import { programOf } from "../api/syntax/image-program.ts";
 import { serviceLabels } from "../api/syntax/service-labels.ts";
-import { anySlot } from "../api/syntax/storage-path.ts";
+import { anySlot, isWithin } from "../api/syntax/storage-path.ts";
 import type { Mount } from "../gen/skep/Mount.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
@@ -16,7 +15,7 @@ import {
   templateExpanderOf,
   writerOf,
 } from "./handover/storages.ts";
-import { targetOf } from "./mounts/kept-paths.ts";
+import { targetOf } from "./mounts/managed-paths.ts";
 import { policyOf } from "./mounts/volume-policy.ts";
 import { isJob } from "./service-mode.ts";
 

@@ -9,7 +9,7 @@ import { stackLabel } from "../api/syntax/stack-label.ts";
 import type { Mount } from "../gen/skep/Mount.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import { invalid } from "./common-checks.ts";
-import { targetOf } from "./mounts/kept-paths.ts";
+import { targetOf } from "./mounts/managed-paths.ts";
 import { isJob } from "./service-mode.ts";
 
 /** See `isDatabaseService`. */

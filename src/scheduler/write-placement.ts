@@ -2,7 +2,7 @@ import type { Task } from "../gen/skep/Task.ts";
 import type { TaskStatus } from "../gen/skep/TaskStatus.ts";
 import type { Timestamp } from "../gen/skep/Timestamp.ts";
 import { claimMessage, hasClaim } from "../model/claim.ts";
-import { inheritedHostname } from "../model/kept/hostnames.ts";
+import { inheritedHostname } from "../model/managed/hostnames.ts";
 import { withReason } from "../model/reasons.ts";
 import { mayHaveStorage } from "../model/volumes/task-volumes.ts";
 import { isWithItsVolume } from "../model/volumes/tracking.ts";

@@ -68,19 +68,19 @@ for (const [version, find] of Object.entries(programs)) {
     ];
     for (const [name, damage, isMended] of faults) {
       it(`finds and repairs ${name}`, async () => {
-        const { upkeep } = restic;
+        const { maintenance } = restic;
         damage();
         rmSync(at("node/cache"), { recursive: true }); // restic 0.18 would find a folder's sound copy there.
-        const found = must(await upkeep.check(access, "all", call), "findings");
-        await upkeep.rebuildIndex(access, call);
+        const found = must(await maintenance.check(access, "all", call), "findings");
+        await maintenance.rebuildIndex(access, call);
         assert.deepEqual(
-          await upkeep.dropFiles(access, await upkeep.filesOf(access, found, call), call),
+          await maintenance.dropFiles(access, await maintenance.filesOf(access, found, call), call),
           [],
         );
-        assert.deepEqual(await upkeep.incomplete(access, [savedId], call), [savedId]);
+        assert.deepEqual(await maintenance.incomplete(access, [savedId], call), [savedId]);
         const { snapshotId } = await save();
         if (!isMended) await restic.forget(access, [savedId], call);
-        assert.equal(await upkeep.check(access, "all", call), undefined);
+        assert.equal(await maintenance.check(access, "all", call), undefined);
         const file = await restic.dump(access, isMended ? savedId : snapshotId, "file", call);
         assert.ok(Buffer.concat(file).equals(data));
       });
@@ -89,8 +89,11 @@ for (const [version, find] of Object.entries(programs)) {
     it("names the changed file of a snapshot", async () => {
       const file = `snapshots/${readdirSync(at("repository/snapshots"))[0]}`;
       changeByte(at("repository", file));
-      const found = must(await restic.upkeep.check(access, { part: 1, of: 25 }, call), "findings");
-      assert.deepEqual(await restic.upkeep.filesOf(access, found, call), [file]);
+      const found = must(
+        await restic.maintenance.check(access, { part: 1, of: 25 }, call),
+        "findings",
+      );
+      assert.deepEqual(await restic.maintenance.filesOf(access, found, call), [file]);
     });
 
     it("removes a lock whose date looks fresh only when it has watched it for 30 minutes", async () => {

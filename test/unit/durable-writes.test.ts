@@ -26,7 +26,7 @@ const exceptions: Readonly<Record<string, string>> = {
     cli/volumes/fetch-path image/arrivals/partial-blob image/content-store image/layers/blocking-files
     image/layers/entry-files image/layer-store image/layers/outline-file image/layers/outlines
     worker/containers/archive-write platform/worker/project-files/entry-files
-    platform/worker/project-files/drafts platform/worker/kept/hand-on platform/worker/older-versions/files-in-memory
+    platform/worker/project-files/drafts platform/worker/managed/copy-into-mount platform/worker/older-versions/files-in-memory
     worker/volumes/fill-volume`,
   "logs may lose their last lines": `
     daemon/access/audit-log runtime/logs/forward/log-cursor runtime/logs/log-rotator worker/logs/kept-logs

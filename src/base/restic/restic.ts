@@ -4,6 +4,7 @@ import { anySignal } from "../async/any-signal.ts";
 import { ClusterError } from "../errors.ts";
 import type { ResticAccess } from "./access.ts";
 import { failedFor, resticError } from "./failure.ts";
+import { Maintenance } from "./maintenance.ts";
 import {
   currentKeyId,
   type Message,
@@ -13,7 +14,6 @@ import {
 } from "./output.ts";
 import { type Command, newPasswordFile } from "./process.ts";
 import { type CallOptions, type ResticDeps, type ResticOptions, Runner } from "./runner.ts";
-import { Upkeep } from "./upkeep.ts";
 
 export type OnProgress = (doneBytes: number, totalBytes: number) => void;
 
@@ -56,12 +56,12 @@ const forgottenAtOnceMax = 1000;
  * the errors of `failure.ts`. Only `open` creates a repository.
  */
 export class Restic {
-  readonly upkeep: Upkeep;
+  readonly maintenance: Maintenance;
   readonly #runner: Runner;
 
   constructor(options: ResticOptions, deps: ResticDeps) {
     this.#runner = new Runner(options, deps);
-    this.upkeep = new Upkeep(this.#runner, options.folder);
+    this.maintenance = new Maintenance(this.#runner, options.folder);
   }
 
   /** Returns the repository's id. */

@@ -8,7 +8,7 @@ const readByIdMax = 200;
 /** Reading this many snapshots costs about as much as starting restic once more to list their ids. */
 const worthCachingMin = 2_000;
 
-type Lister = Pick<Restic, "snapshots" | "upkeep">;
+type Lister = Pick<Restic, "snapshots" | "maintenance">;
 
 /**
  * Lists the snapshots of a repository, oldest first, and reads only those that are new since the last call. An entry
@@ -34,7 +34,7 @@ export class SnapshotCache {
     access: ResticAccess,
     call: CallOptions,
   ): Promise<readonly Snapshot[]> {
-    const unread = new Set(await restic.upkeep.snapshotIds(access, call));
+    const unread = new Set(await restic.maintenance.snapshotIds(access, call));
     const remaining = this.#snapshots.filter(({ id }) => unread.delete(id));
     if (unread.size === 0) {
       if (remaining.length < this.#snapshots.length) this.#snapshots = remaining;

@@ -12,7 +12,7 @@ import { invalidArgument, isClusterError } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
 import type { Disk } from "../../project/folders/disk.ts";
-import { devicePathsOf, pathReport, withMadeFolders } from "../../project/folders/host-paths.ts";
+import { devicePathsOf, pathReport, withCreatedFolders } from "../../project/folders/host-paths.ts";
 import { localDisk } from "../../project/folders/local-disk.ts";
 import { memoryOf, type StackFacts } from "../../project/folders/memory.ts";
 import { secretNameOf } from "../../project/folders/object-names.ts";
@@ -76,7 +76,7 @@ export async function placeFolders(
     ]),
   ]);
   const ofNodes = { stack, running: facts.running, found };
-  const placed = withMadeFolders(
+  const placed = withCreatedFolders(
     placedModel(stack, model, placements, ({ packed }) => packed?.data),
     ofNodes,
   );

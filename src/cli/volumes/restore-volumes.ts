@@ -7,9 +7,9 @@ import { problemText, type Session, type WaitFlags } from "../session.ts";
 import { parseBackupChoice } from "./backup-choice.ts";
 import { knowingRestores, knowingVolumes, unlessTooOld } from "./older-versions/unknown-routes.ts";
 import { planLines, timeAndAge } from "./restore-plan.ts";
+import { withUndoHint } from "./undo-hint.ts";
 import { confirmedQuery } from "./volume-texts.ts";
 import { waitForTransfer } from "./wait-for-transfer.ts";
-import { withUndoHint } from "./way-back.ts";
 
 export interface RestoreOptions extends WaitFlags {
   readonly all?: boolean;

@@ -4,9 +4,9 @@ import type { OpenSession, Session, WaitFlags } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { knowingVolumes } from "./older-versions/unknown-routes.ts";
 import { parseCopy } from "./remove-volumes.ts";
+import { withUndoHint } from "./undo-hint.ts";
 import { getVolumes } from "./volume-calls.ts";
 import { progressLine, waitForTransfer } from "./wait-for-transfer.ts";
-import { withUndoHint } from "./way-back.ts";
 
 interface TransferOptions extends WaitFlags {
   readonly copy?: string | undefined;

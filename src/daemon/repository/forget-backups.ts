@@ -30,7 +30,7 @@ export async function forgetBackups(
   const ids = new Set(snapshotsToForget(snapshots, { host: access.host, volumeId, pairs }));
   await restic.forget(access, [...ids], { signal });
   // restic 0.18 reports success also if the server has refused.
-  if ((await restic.upkeep.snapshotIds(access, { signal })).some((id) => ids.has(id)))
+  if ((await restic.maintenance.snapshotIds(access, { signal })).some((id) => ids.has(id)))
     throw failedPrecondition("the repository does not let backups be deleted");
   return backups.filter(({ id }) => ids.has(id)).length;
 }

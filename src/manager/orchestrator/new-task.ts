@@ -3,7 +3,7 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { isJob } from "../../model/service-mode.ts";
 import { toTimestamp } from "../../model/time.ts";
-import { keptOfSlot } from "../../model/volumes/task-volumes.ts";
+import { managedVolumesOfSlot } from "../../model/volumes/task-volumes.ts";
 import type { Action, DesiredState } from "./actions.ts";
 import { earlierRestarts } from "./earlier-restarts.ts";
 import { originAfter } from "./origin.ts";
@@ -60,7 +60,7 @@ export function createTask(
       logDriver: service.spec?.task?.logDriver ?? context.logDriver ?? null,
       assignedGenericResources: [],
       moving: false,
-      ...(service.kept && keptOfSlot(service, key.slot)),
+      ...(service.kept && managedVolumesOfSlot(service, key.slot)),
       jobIteration: isJob(service) ? { index: jobIterationOf(service) } : null,
       ...(service.appliedVolumes && { appliedVolumes: service.appliedVolumes }),
       ...(periodMs > 0 && { startPeriodMs: periodMs }),

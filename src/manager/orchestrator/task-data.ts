@@ -4,8 +4,8 @@ import type { Task } from "../../gen/skep/Task.ts";
 import { exclusiveFilesOf, pathOfSlot } from "../../model/database-files.ts";
 import { isExternalMount } from "../../model/host-paths/host-mounts.ts";
 import { locationOn } from "../../model/host-paths/locations.ts";
-import { keptPathsOn } from "../../model/kept/kept-volumes.ts";
-import { keeperOf } from "../../model/mounts/kept-paths.ts";
+import { managedPathsOn } from "../../model/managed/managed-volumes.ts";
+import { composeSlotOf } from "../../model/mounts/managed-paths.ts";
 import { desiredReplicas } from "../../model/service-mode.ts";
 import { runsAlike } from "../../model/specs/same-specs.ts";
 
@@ -24,7 +24,7 @@ export function isSoleWriter(service: Service, task: Task, node: Node): boolean 
 
 /** Whether the task has volumes that its successor would not get. */
 export function hasAnonymousVolumes(task: Task, node: Node | undefined): boolean {
-  return keeperOf(task) === undefined && keptPathsOn(node, task).length > 0;
+  return composeSlotOf(task) === undefined && managedPathsOn(node, task).length > 0;
 }
 
 /** Whether the task may have written to such volumes. */

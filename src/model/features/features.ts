@@ -1,4 +1,4 @@
-import { renewalIn, sharedFilesIn } from "../../api/syntax/kept-volume.ts";
+import { renewalIn, sharedFilesIn } from "../../api/syntax/managed-volume.ts";
 import { variableOf } from "../../api/syntax/secret-variable.ts";
 import type { Labels } from "../../api/syntax/service-labels.ts";
 import { backupLabels, policyLabel } from "../../api/syntax/volume-labels.ts";

@@ -1,6 +1,5 @@
-import { isWithin } from "../../api/syntax/storage-path.ts";
 import { posix } from "node:path";
-import { isNetworkStorage, overlapsAny } from "../../api/syntax/storage-path.ts";
+import { isNetworkStorage, isWithin, overlapsAny } from "../../api/syntax/storage-path.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import { copiesOn, inventoryOf } from "../volumes/copies.ts";
 

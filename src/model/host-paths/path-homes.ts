@@ -1,5 +1,5 @@
-import { isWithin } from "../../api/syntax/storage-path.ts";
 import { posix } from "node:path";
+import { isWithin } from "../../api/syntax/storage-path.ts";
 import type { MadeFolder } from "../../gen/skep/MadeFolder.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Service } from "../../gen/skep/Service.ts";

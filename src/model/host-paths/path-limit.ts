@@ -9,7 +9,7 @@ import { isGlobal, isGlobalJob } from "../service-mode.ts";
 import { timestampMs } from "../time.ts";
 import { allows } from "../volumes/allowed-nodes.ts";
 import { isDown } from "../volumes/copies.ts";
-import { isKeptApart, isSingle } from "../volumes/sharing.ts";
+import { isSingle, mustSpreadReplicas } from "../volumes/sharing.ts";
 import { listOf } from "../volumes/volume-notes.ts";
 import type { VolumeView } from "../volumes/volume-view.ts";
 import type { HostMount, SlotWriter } from "./host-mounts.ts";
@@ -106,7 +106,7 @@ function limitsOfDefinitions(
 function limitOf(request: PathRequest): PathLimit {
   const { view, service, hostMount, allowed } = request;
   const { path, mayCreate, isPerSlot } = hostMount;
-  if (isFreed(service, hostMount) || (isKeptApart(service) && !isPerSlot))
+  if (isFreed(service, hostMount) || (mustSpreadReplicas(service) && !isPerSlot))
     return mayCreate ? noLimit : whereItExists(request);
   if (isReplicatedInput(request)) return whereItExists(request);
   const own = ownHomeOf(view, service, path);

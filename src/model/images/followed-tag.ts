@@ -2,7 +2,7 @@ import { shortReference } from "../../api/syntax/image-reference.ts";
 import type { ContainerSpec } from "../../gen/skep/ContainerSpec.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
-import { isOfCompose } from "../mounts/kept-paths.ts";
+import { isOfCompose } from "../mounts/managed-paths.ts";
 import { imageKey } from "./image-key.ts";
 
 /** A tag that is to be resolved for a spec. */

@@ -5,7 +5,7 @@ import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { isDatabase, isDatabaseMount } from "../database.ts";
 import { withImage } from "../images/followed-tag.ts";
 import { imageKey } from "../images/image-key.ts";
-import { imageVolumesOf } from "../kept/kept-volumes.ts";
+import { imageVolumesOf } from "../managed/managed-volumes.ts";
 
 /**
  * Pure: `restored` with the image of `newer`, if that is a database on the same files, which it may have converted.

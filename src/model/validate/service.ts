@@ -9,8 +9,8 @@ import { checkDatabaseLabel } from "../database.ts";
 import { checkHostPathPolicy } from "../host-paths-label.ts";
 import { checkSchedule } from "../job-schedule.ts";
 import { checkJobTimeout } from "../job-timeout.ts";
-import { keptBackupsOf } from "../kept/labels.ts";
 import { checkCollectLogs } from "../log-collector.ts";
+import { managedBackupLabelsOf } from "../managed/labels.ts";
 import { checkMetricsPort } from "../metrics-port.ts";
 import { checkBalancerLabels } from "../networks/balancer-labels.ts";
 import { usesHostNetwork } from "../networks/host-network.ts";
@@ -56,7 +56,7 @@ export function validateServiceSpec(spec: ServiceSpec, whole?: Budget): void {
   checkOptions(spec);
   checkMetricsPort(spec);
   checkCollectLogs(task.container.labels);
-  checkBackupLabels(`of service ${spec.annotations?.name}`, keptBackupsOf(spec));
+  checkBackupLabels(`of service ${spec.annotations?.name}`, managedBackupLabelsOf(spec));
   checkSchedule(spec);
   checkRebalance(spec);
   checkDatabaseLabel(spec);

@@ -19,11 +19,11 @@ export function mountsVolume(service: Mounter, name: string): boolean {
  * Such a service does not keep the volume from one that needs it on another node.
  */
 export function isGivingUp(view: ReleaseView, service: Mounter, name: string): boolean {
-  return !mountsVolume({ ...service, spec: goalOf(view, service) }, name);
+  return !mountsVolume({ ...service, spec: plannedSpecOf(view, service) }, name);
 }
 
 /** Pure: the spec that the service will have once the release that is under way has ended; null if that removes it. */
-export function goalOf(view: ReleaseView, { id, spec }: Mounter): Service["spec"] {
+export function plannedSpecOf(view: ReleaseView, { id, spec }: Mounter): Service["spec"] {
   const release = releasesOf(view, stackOfSpec(spec)).find(isUnderWay);
   const step = release?.steps.find(({ serviceId }) => serviceId === id);
   if (step === undefined || step.action === "STEP_KEEP") return spec;

@@ -66,7 +66,7 @@ export function splitReasonOf(
 }
 
 /** Whether the service has replicas that cannot all run on one node. */
-export function isKeptApart(service: VolumeService): boolean {
+export function mustSpreadReplicas(service: VolumeService): boolean {
   return !isSingle(service) && placementReasonOf(service) !== undefined;
 }
 

@@ -6,12 +6,12 @@ import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { hasStorageMounts } from "../handover/storages.ts";
 import {
+  composeSlotOf,
+  destinationMountAt,
   isOfCompose,
-  keeperOf,
   sharedVolumeNamesOf,
-  takerAt,
   targetOf,
-} from "../mounts/kept-paths.ts";
+} from "../mounts/managed-paths.ts";
 import { type PlaceholderContext, placeholderFiller, templateLimits } from "../placeholder.ts";
 import { hasPluginOrDevice } from "./external-mount.ts";
 
@@ -77,12 +77,15 @@ export function taskOfSlot(
     serviceId: service.id,
     serviceAnnotations: service.spec?.annotations ?? null,
     slot,
-    ...keptOfSlot(service, slot),
+    ...managedVolumesOfSlot(service, slot),
   };
 }
 
 /** The field `kept` of a new task in a slot. It is absent if the slot has no such volumes. */
-export function keptOfSlot({ kept }: Pick<Service, "kept">, slot: number): Pick<Task, "kept"> {
+export function managedVolumesOfSlot(
+  { kept }: Pick<Service, "kept">,
+  slot: number,
+): Pick<Task, "kept"> {
   const volumes = kept?.volumes.filter((one) => one.slot === slot);
   return volumes?.length ? { kept: { volumes, hostnames: [], superseded: [] } } : {};
 }
@@ -124,7 +127,7 @@ function findVolumes(task: TaskOfSlot, mounts: readonly Mount[]): NamedVolume[] 
     });
   }
   for (const { name, labels } of task.kept?.volumes ?? []) {
-    const isPerSlot = task.slot > 0 && !sharedVolumeNamesOf(keeperOf(task)).includes(name);
+    const isPerSlot = task.slot > 0 && !sharedVolumeNamesOf(composeSlotOf(task)).includes(name);
     if (!volumes.has(name)) volumes.set(name, { name, labels, isPerSlot, isWritable: true });
   }
   return [...volumes.values()];
@@ -134,7 +137,7 @@ function findVolumes(task: TaskOfSlot, mounts: readonly Mount[]): NamedVolume[] 
 function hasMoved(task: TaskOfSlot, mount: Mount): boolean {
   const isHeir = ({ name, path, heir }: KeptVolume) =>
     name === heir?.name && path === targetOf(mount);
-  return Boolean(task.kept?.volumes.some(isHeir)) && !takerAt(task, targetOf(mount));
+  return Boolean(task.kept?.volumes.some(isHeir)) && !destinationMountAt(task, targetOf(mount));
 }
 
 // `varying` stands for everything that differs between the tasks of a slot.

@@ -16,14 +16,14 @@ export interface PathReport {
 }
 
 /** What decides about the bind mounts of a stack. */
-export interface PathFacts {
+export interface PathState {
   readonly stack: string;
   readonly running: readonly ServiceSpecJson[];
   readonly found: FoundPaths;
 }
 
 /** Pure: lets new bind mounts make their folders, as Compose does. A mount that runs stays as it is. */
-export function withMadeFolders(model: StackModel, state: PathFacts): StackModel {
+export function withCreatedFolders(model: StackModel, state: PathState): StackModel {
   const services = model.services.map((service) => {
     const volumes = service.fields.volumes?.map((mount) =>
       mount.type === "bind" && mayCreate(service.name, mount, state)
@@ -42,11 +42,11 @@ export function devicePathsOf({ volumes }: StackModel): string[] {
   );
 }
 
-/** Pure: `model` is the result of `withMadeFolders`. Undefined if the nodes could not be asked. */
+/** Pure: `model` is the result of `withCreatedFolders`. Undefined if the nodes could not be asked. */
 export function pathReport(
   model: StackModel,
   path: string,
-  state: PathFacts,
+  state: PathState,
 ): PathReport | undefined {
   const found = state.found.get(path);
   if (found === undefined) return undefined;
@@ -92,7 +92,7 @@ export function pathReport(
 function mayCreate(
   service: string,
   { source = "", bind }: VolumeFields,
-  state: PathFacts,
+  state: PathState,
 ): boolean {
   if (bind?.create_host_path !== undefined) return bind.create_host_path;
   const running = runningMount(service, source, state);
@@ -106,7 +106,7 @@ function mayCreate(
 function runningMount(
   service: string,
   path: string,
-  { stack, running }: PathFacts,
+  { stack, running }: PathState,
 ): MountJson | undefined {
   const spec = running.find(({ Name }) => Name === scopedName(stack, service));
   return spec?.TaskTemplate.ContainerSpec?.Mounts?.find(

@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import { adoptedWriters } from "../../api/syntax/adopted-label.ts";
-import { keptPathIn } from "../../api/syntax/kept-volume.ts";
+import { managedPathIn } from "../../api/syntax/managed-volume.ts";
 import { filesTargetOf, folderLabel, marksIn } from "../../api/syntax/project-files/marks.ts";
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
@@ -92,7 +92,7 @@ export function memoryOf(stack: string, paths: ProjectPaths, facts: StackFacts):
     archives: archivesOf(ofPaths, facts),
     binds,
     writtenFiles: facts.volumes.flatMap(({ FileOfRemoved: service, Labels }) =>
-      service ? { service, target: keptPathIn(Labels) ?? "" } : [],
+      service ? { service, target: managedPathIn(Labels) ?? "" } : [],
     ),
     takenNames: new Set(
       all.filter((one) => !unclaimed.has(one)).map(({ Name }) => Name.toLowerCase()),

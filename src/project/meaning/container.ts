@@ -4,7 +4,7 @@ import {
   renewalLabel,
   sharedFilesIn,
   sharedFilesLabels,
-} from "../../api/syntax/kept-volume.ts";
+} from "../../api/syntax/managed-volume.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { normalizeArchitecture } from "../../base/architectures.ts";
 import { defined } from "../../base/defined.ts";

@@ -1,4 +1,4 @@
-import { keptVolumeKey, renewalIn } from "../../api/syntax/kept-volume.ts";
+import { managedVolumeKey, renewalIn } from "../../api/syntax/managed-volume.ts";
 import { scopedName } from "../names.ts";
 import type { StackVolumeFields } from "../schema/decode-objects.ts";
 import type { VolumeFields } from "../schema/decode-service.ts";
@@ -57,7 +57,7 @@ function nameAnonymous(draft: Draft, stack: string, isShared: boolean): Volumes 
     const before = present.find(({ Type, Target }) => Type === "volume" && Target === target);
     const isNamed = before ? Boolean(before.Source) : isSingle;
     if (!isShared && (!isNamed || (deploy?.mode ?? "replicated") !== "replicated")) continue;
-    const key = keptVolumeKey(
+    const key = managedVolumeKey(
       draft.name,
       target,
       renewalIn(draft.present?.TaskTemplate.ContainerSpec?.Labels),

@@ -1,4 +1,4 @@
-import { keptBackupLabel } from "../../api/syntax/kept-volume.ts";
+import { managedBackupLabel } from "../../api/syntax/managed-volume.ts";
 import type { Labels } from "../../api/syntax/service-labels.ts";
 import { backupLabels, volumeSettingsIn } from "../../api/syntax/volume-labels.ts";
 import type { BackupFields } from "../schema/decode-backup.ts";
@@ -48,5 +48,5 @@ export function keptBackupLabels({ isUp, backup, services, volumes }: StackModel
     .some((key) => key.startsWith(backupLabels.schedule));
   return own.length > 0 && !hasOwnSettings
     ? {}
-    : { [keptBackupLabel]: String(new URLSearchParams(labels)) };
+    : { [managedBackupLabel]: String(new URLSearchParams(labels)) };
 }

@@ -3,13 +3,13 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { isFeatureAvailable } from "../../model/features/availability.ts";
-import { keptPathsOn } from "../../model/kept/kept-volumes.ts";
-import { lacksKeptVolumes, writesCopiedVolume } from "../../model/kept/shared-copies.ts";
+import { managedPathsOn } from "../../model/managed/managed-volumes.ts";
+import { lacksManagedVolumes, writesCopiedVolume } from "../../model/managed/shared-copies.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
-import { keeperOf } from "../../model/mounts/kept-paths.ts";
+import { composeSlotOf } from "../../model/mounts/managed-paths.ts";
 import { atLeast } from "../../model/task-state.ts";
 import { timestampMs } from "../../model/time.ts";
-import { isGuestOf } from "../../model/volumes/guest-task.ts";
+import { isForeignUserOf } from "../../model/volumes/foreign-task.ts";
 import { choiceOf, homeStateOf } from "../../model/volumes/home-state.ts";
 import { isSingle } from "../../model/volumes/sharing.ts";
 import { namedVolumesOf, writtenNamesOf } from "../../model/volumes/task-volumes.ts";
@@ -33,14 +33,14 @@ export function anchorOf(view: VolumeView, task: Task): Anchor {
   if (wouldHoldUpSwitch(view, task)) return briefWait;
   const service = view.get("service", task.serviceId);
   if (service === undefined) return { kind: "free", preferred: "" };
-  if (lacksKeptVolumes(view, service, task) || writesCopiedVolume(view, service, task))
+  if (lacksManagedVolumes(view, service, task) || writesCopiedVolume(view, service, task))
     return briefWait;
   const last = lastPlaced(view, task);
   const preferred = last === undefined || last.moving ? "" : last.nodeId;
   if (dataVolumesOf(view, service, task).length === 0) {
     // The last task may have written what its node has yet to report, or may do so when it stops.
     const mayHaveData =
-      last && keeperOf(task) && keptPathsOn(view.get("node", last.nodeId), last).length > 0;
+      last && composeSlotOf(task) && managedPathsOn(view.get("node", last.nodeId), last).length > 0;
     return { kind: "free", preferred: mayHaveData ? preferred : "" };
   }
   const tracked = trackedVolumesOf(view, service, task);
@@ -138,6 +138,8 @@ export function stoppingWriters(view: VolumeView, nodeId: string, task: Task): T
     .filter((other) => atLeast(other.desiredState, "SHUTDOWN") && mayStillRun(other))
     .filter((other) => atLeast(other.status?.state ?? "NEW", "ASSIGNED"))
     .filter((other) =>
-      writtenNamesOf(other).some((name) => names.includes(name) && !isGuestOf(other, task, name)),
+      writtenNamesOf(other).some(
+        (name) => names.includes(name) && !isForeignUserOf(other, task, name),
+      ),
     );
 }

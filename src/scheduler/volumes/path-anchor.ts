@@ -10,7 +10,7 @@ import { excludes, pathLimitOf } from "../../model/host-paths/path-limit.ts";
 import { followedMountsOf, followsPaths } from "../../model/host-paths/pinning.ts";
 import { allows } from "../../model/volumes/allowed-nodes.ts";
 import { hostnameOf, isDown } from "../../model/volumes/copies.ts";
-import { isKeptApart } from "../../model/volumes/sharing.ts";
+import { mustSpreadReplicas } from "../../model/volumes/sharing.ts";
 import { whereIs } from "../../model/volumes/volume-notes.ts";
 import type { VolumeView } from "../../model/volumes/volume-view.ts";
 import type { Pin } from "../filters/pin.ts";
@@ -60,7 +60,7 @@ export function dataAnchorOf(view: VolumeView, task: Task): DataAnchor {
       : usable.find(({ id }) => id === lastTask?.nodeId);
   const written = last && lastTask ? writtenOn(last, lastTask, task) : undefined;
   const mayStay = !isDown(last) && last?.spec?.availability !== "DRAIN";
-  if (last && written && mayStay && !isKeptApart(service)) {
+  if (last && written && mayStay && !mustSpreadReplicas(service)) {
     const where = `${noteOnPath(written)} has its data on node ${hostnameOf(last)}`;
     return { kind: "path", pin: pinTo(last), note: where };
   }

@@ -3,7 +3,7 @@ import { posix } from "node:path";
 import { composeServiceLabel } from "../../api/syntax/compose-labels.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { patientStartMs } from "../../model/health-time.ts";
-import { keeperOf, keptFoldersOf } from "../../model/mounts/kept-paths.ts";
+import { composeSlotOf, managedFoldersOf } from "../../model/mounts/managed-paths.ts";
 import { containerIdOf } from "../../model/task-name.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import { type HealthCheck, withStartPeriod } from "./health-check.ts";
@@ -35,7 +35,7 @@ export async function withTimeForSetup(
     .map(({ target }) => posix.resolve("/", target));
   const { mounts } = runtime.spec(containerIdOf(task.id));
   const ofVolumes = mounts.flatMap(({ volume, target }) => (volume ? target : []));
-  if (keeperOf(task)) lasting.push(...keptFoldersOf(task.spec, ofVolumes));
+  if (composeSlotOf(task)) lasting.push(...managedFoldersOf(task.spec, ofVolumes));
   for (const { target, source } of mounts) {
     if (
       !lasting.includes(posix.resolve("/", target)) ||

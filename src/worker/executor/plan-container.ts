@@ -10,7 +10,7 @@ import type { Secret } from "../../gen/skep/Secret.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { stopGracePeriodMs } from "../../model/defaults.ts";
 import type { ImageConfig } from "../../model/images/image-config.ts";
-import { defaultHostnameOf } from "../../model/kept/hostnames.ts";
+import { defaultHostnameOf } from "../../model/managed/hostnames.ts";
 import { usesHostNetwork } from "../../model/networks/host-network.ts";
 import {
   fillVariable,

@@ -6,7 +6,7 @@ import { checkPolicy, policyOf } from "../../model/mounts/volume-policy.ts";
 import type { Volume } from "./volume.ts";
 
 /** What keeps a volume from being removed. */
-export interface RemovalFacts {
+export interface VolumeUsage {
   readonly containerIds: readonly string[];
   /** The services for which this is the valid copy. */
   readonly services: readonly string[];
@@ -16,7 +16,7 @@ export interface RemovalFacts {
 }
 
 /** Throws FAILED_PRECONDITION unless the volume may be removed. */
-export function checkRemoval(name: string, usage: RemovalFacts): void {
+export function checkRemoval(name: string, usage: VolumeUsage): void {
   const { containerIds, services, isHeld } = usage;
   if (containerIds.length === 0 && services.length === 0 && !isHeld) return;
   let message = `remove ${name}: volume is in use`;

@@ -1,16 +1,16 @@
 import { join } from "node:path";
-import { keptPathIn } from "../../api/syntax/kept-volume.ts";
+import { managedPathIn } from "../../api/syntax/managed-volume.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { defined } from "../../base/defined.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { pathAnswers, tellingWait, type Waiter } from "../../base/user-paths/path-answers.ts";
-import { pathsInside } from "../../model/kept/mount-points.ts";
+import { pathsInside } from "../../model/managed/mount-points.ts";
 import { checkPolicy } from "../../model/mounts/volume-policy.ts";
 import type { MountSpec } from "../../runtime/container-spec.ts";
 import { bindSourceOf, checkBindSource } from "./bind-source.ts";
 import { claimAdopted } from "./copies/adoption-mark.ts";
 import type { Copies } from "./copies/copies.ts";
-import { giveFiles, noteMountPoints } from "./copies/untouched.ts";
+import { noteMountPoints, seedFiles } from "./copies/untouched.ts";
 import { isMountPoint } from "./driver-mount.ts";
 import { checkStandaloneUse } from "./guards.ts";
 import type { PathDisks } from "./path-disks.ts";
@@ -37,7 +37,7 @@ export type OnVolume = (
 export interface PrepareMounts extends PlanMountsInput {
   /** The unpacked layers of its image, topmost first. */
   readonly layerPaths: readonly string[];
-  /** Set for tasks with kept volumes. The paths of all their mounts, secrets and configs. */
+  /** Set for tasks with managed volumes. The paths of all their mounts, secrets and configs. */
   readonly mountPoints?: readonly string[];
   /** The driver of volumes whose mount names none. */
   readonly volumeDriver?: string | undefined;
@@ -198,10 +198,10 @@ export class MountPreparer {
         await useVolume(records, volume, { containerId, subpath, fill, bindTarget }, signal);
       };
       const isAlone = subpath !== "" || users.runningWith(name).length === 0;
-      const isKept = keptPathIn(mount.labels) !== undefined && !needsMount(volume);
+      const isKept = managedPathIn(mount.labels) !== undefined && !needsMount(volume);
       const inside = pathsInside(target, request.mountPoints ?? []);
       if (isKept) await noteMountPoints(volume.mountpoint, inside);
-      await (isKept && isAlone ? giveFiles(volume.mountpoint, give) : give());
+      await (isKept && isAlone ? seedFiles(volume.mountpoint, give) : give());
       users.markGiven(containerId, name);
       this.#deps.onVolume("mount", name, {
         container: containerId,

@@ -285,7 +285,7 @@ export class Volumes {
         if (volume === undefined) return;
         const users = this.users.of(name);
         const isAbandoned = volume.isAbandoned === true || this.#unmarked.has(name);
-        // A kept volume that has stayed empty goes with its last container.
+        // A managed volume that has stayed empty goes with its last container.
         const isSpare =
           this.copies.underName(name)?.isUntouched && !this.homes.names().includes(name);
         if (isSpare) this.copies.checkReadable(name);

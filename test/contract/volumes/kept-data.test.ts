@@ -14,11 +14,11 @@ import {
   copyIntoMount,
   markCopied,
   markCopyOutdated,
-} from "../../../src/platform/worker/kept/hand-on.ts";
+} from "../../../src/platform/worker/managed/copy-into-mount.ts";
 import {
-  giveFiles,
   isUntouched,
   noteMountPoints,
+  seedFiles,
 } from "../../../src/worker/volumes/copies/untouched.ts";
 
 describe("the data of a kept volume", () => {
@@ -38,7 +38,7 @@ describe("the data of a kept volume", () => {
   beforeEach(async () => {
     root = mkdtempSync(join(tmpdir(), "skep-kept-"));
     for (const path of ["_data/sub", "new/sub"]) mkdirSync(at(path), { recursive: true });
-    await giveFiles(at("_data"), async () => writeFileSync(at("_data/sub/file"), "given"));
+    await seedFiles(at("_data"), async () => writeFileSync(at("_data/sub/file"), "given"));
   });
   afterEach(() => rmSync(root, { recursive: true }));
 
@@ -51,7 +51,7 @@ describe("the data of a kept volume", () => {
   for (const { name, given, want } of rows) {
     it(`${want ? "does not begin" : "begins"} with ${name}`, async () => {
       given();
-      await giveFiles(at("_data"), async () => writeFileSync(at("_data/next"), "given"));
+      await seedFiles(at("_data"), async () => writeFileSync(at("_data/next"), "given"));
       assert.equal(await isUntouched(at("_data")), want);
     });
   }

@@ -235,7 +235,7 @@ function describeFaults(): void {
     "the repository was replaced": createRepository,
     "the repository has lost data": () => {
       rmSync(must(packsOf(access.location)[0], "a pack"));
-      return restic.upkeep.rebuildIndex(access, call);
+      return restic.maintenance.rebuildIndex(access, call);
     },
     "restic has saved a placeholder's zeros": () =>
       shell(`cd ../.backup-baselines/*; cp -a _data/large new; mv new _data/large

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { keptVolumeName } from "../../../src/api/syntax/kept-volume.ts";
+import { managedVolumeName } from "../../../src/api/syntax/managed-volume.ts";
 import type { ClusterVolumeJson } from "../../../src/api/wire/cluster-volume.ts";
 import { must } from "../../../src/base/assert.ts";
 import { getJson, skep, swarmInfo, TestCluster } from "../../support/cluster/test-cluster.ts";
@@ -22,7 +22,7 @@ const image = {
 };
 const deploy = "deploy --resolve-image never";
 const [ofData, ofFile] = ["/db/data", "/settings.json"].map((path) =>
-  keptVolumeName("shop", "db", path),
+  managedVolumeName("shop", "db", path),
 );
 const timeoutMs = 180_000;
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { keptVolumeName } from "../../../src/api/syntax/kept-volume.ts";
+import { managedVolumeName } from "../../../src/api/syntax/managed-volume.ts";
 import type { CommandResult } from "../../../src/base/command.ts";
 import { docker, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
@@ -80,7 +80,7 @@ services:
     deploy: { update_config: { monitor: 1s } }
 `;
     const shop = new DeployProject(daemon, "shop", { "compose.yaml": file, password: "password" });
-    const name = keptVolumeName("shop", "db", "/data");
+    const name = managedVolumeName("shop", "db", "/data");
     const stops = async () => {
       await cluster.converged("shop_db", 1, { timeoutMs: 120_000 });
       return Number(await bySkep("service exec shop_db grep -c stopped /data/log"));

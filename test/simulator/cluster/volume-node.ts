@@ -7,8 +7,8 @@ import type { VolumeOrder } from "../../../src/gen/skep/VolumeOrder.ts";
 import { namedVolumesOf } from "../../../src/model/volumes/task-volumes.ts";
 import { mayAdvance } from "../../../src/platform/worker/volumes/orders/generations.ts";
 import { describeCopy } from "../../../src/platform/worker/volumes/orders/inventory.ts";
-import { judgeUse } from "../../../src/platform/worker/volumes/orders/judge-use.ts";
 import { nextCopyStep } from "../../../src/platform/worker/volumes/orders/next-copy-step.ts";
+import { findUseBlocker } from "../../../src/platform/worker/volumes/orders/use-blocker.ts";
 import { SimBackups } from "./backups.ts";
 import { SimTransfers, type TransferSurroundings } from "./transfers.ts";
 import type { SimContainer, SimCopy } from "./volume-oracle.ts";
@@ -117,9 +117,10 @@ export class SimVolumeNode {
     const service = task.serviceAnnotations?.name ?? "";
     const objections = volumes.flatMap(
       ({ name }) =>
-        judgeUse({ name, service, orders: this.ordersOf(name), copy: this.#active(name) }) ?? [],
+        findUseBlocker({ name, service, orders: this.ordersOf(name), copy: this.#active(name) }) ??
+        [],
     );
-    if (objections.some(({ passes }) => !passes)) return this.#refuse(task);
+    if (objections.some(({ isTransient }) => !isTransient)) return this.#refuse(task);
     if (objections.length > 0) return "wait";
     const container = this.containers.get(task.id);
     if (to === "RUNNING" && container !== undefined) return this.#start(container);
@@ -138,7 +139,12 @@ export class SimVolumeNode {
     const service = task.serviceAnnotations?.name ?? "";
     return namedVolumesOf(task).every(
       ({ name }) =>
-        !judgeUse({ name, service, orders: this.ordersOf(name) ?? [], copy: this.#active(name) }),
+        !findUseBlocker({
+          name,
+          service,
+          orders: this.ordersOf(name) ?? [],
+          copy: this.#active(name),
+        }),
     );
   }
 

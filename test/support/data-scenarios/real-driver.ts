@@ -1,5 +1,3 @@
-import assert from "node:assert/strict";
-import { once } from "node:events";
 import { existsSync, mkdirSync, readFileSync, readlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,6 +7,7 @@ import { getJson, joinSwarm, nodesOf, skep, TestCluster } from "../cluster/test-
 import type { TestDaemon } from "../cluster/test-daemon.ts";
 import { writeFiles } from "../folders.ts";
 import { until } from "../until.ts";
+import { giveOwnMounts, ownFolderOf } from "../volumes/own-mounts.ts";
 import type { CommandResult, Driver, LiveContainer } from "./driver.ts";
 import { createHostFolders, hostFolder } from "./host-folders.ts";
 import { type Hostname, hostnames, images, programIn, stack, stoppingFile } from "./project.ts";
@@ -178,22 +177,6 @@ export class RealDriver implements Driver {
     }
     return ids;
   }
-}
-
-// Each host sees its own folder at the shared path. An idle process keeps the host's mounts while its daemon is down.
-async function giveOwnMounts(daemon: TestDaemon, shared: string): Promise<void> {
-  const script = 'mount --bind "$0" "$1"; echo $?; exec sleep infinity';
-  const holder = daemon.host.spawn(
-    "unshare",
-    ["-m", "sh", "-c", script, ownFolderOf(daemon), shared],
-    { stdio: ["ignore", "pipe", "inherit"] },
-  );
-  assert.equal(String(await once(must(holder.stdout, "its output"), "data")), "0\n");
-  daemon.prefix = ["nsenter", "-m", "-t", String(holder.pid)];
-}
-
-function ownFolderOf({ host }: TestDaemon): string {
-  return join(host.stateDir, "srv");
 }
 
 // The process id of a container that has ended may be that of another process by now.

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { ResticAccess } from "../../../src/base/restic/access.ts";
+import type { Maintenance } from "../../../src/base/restic/maintenance.ts";
 import {
   parseSnapshots,
   parseSnapshotsInBatches,
@@ -7,7 +8,6 @@ import {
 } from "../../../src/base/restic/output.ts";
 import type { Restic } from "../../../src/base/restic/restic.ts";
 import { SnapshotCache } from "../../../src/base/restic/snapshot-cache.ts";
-import type { Upkeep } from "../../../src/base/restic/upkeep.ts";
 
 const range = (from: number, to: number): Snapshot[] =>
   Array.from({ length: to - from }, (_, at) => ({
@@ -29,7 +29,7 @@ describe("a long list of snapshots", () => {
   for (const [name, next, wantRead] of cases) {
     it(name, async () => {
       let [stored, read] = [range(1, 3000), 0];
-      const upkeep: Pick<Upkeep, "snapshotIds"> = {
+      const maintenance: Pick<Maintenance, "snapshotIds"> = {
         snapshotIds: async () => stored.map(({ id }) => id),
       };
       const snapshots: Restic["snapshots"] = async (_access, _tags, _call, ids) => {
@@ -40,7 +40,7 @@ describe("a long list of snapshots", () => {
       const cache = new SnapshotCache();
       const list = () =>
         cache.list(
-          { snapshots, upkeep: upkeep as Upkeep },
+          { snapshots, maintenance: maintenance as Maintenance },
           {} as ResticAccess,
           new AbortController(),
         );

@@ -8,7 +8,7 @@ import { hasAnonymousVolumes, isSoleWriter } from "../task-data.ts";
 import { createdAtMs, isUnassigned, type NodeLookup, runsUnattended } from "../task-facts.ts";
 
 /** How long a leader that has lost all other nodes at once takes that for a fault of its own link. */
-export const isolationPatienceMs = 120_000;
+export const isolationTimeoutMs = 120_000;
 
 /** Pure: the earliest time at which a task may run beside the unreachable tasks of its slot. It may be infinite. */
 export function besideUnreachableMs(
@@ -23,7 +23,7 @@ export function besideUnreachableMs(
     const node = nodes.get(original.nodeId);
     if (node === undefined || !mustRunOnce(service, original, node)) return 0;
     if (runsUnattended(node)) return Number.POSITIVE_INFINITY;
-    const latestMs = createdAtMs(task) + isolationPatienceMs;
+    const latestMs = createdAtMs(task) + isolationTimeoutMs;
     if (nodes.isLeaderIsolated?.()) return latestMs;
     return Math.min(latestMs, nodes.isolationRuledOutAtMs?.(createdAtMs(task)) ?? 0);
   };

@@ -4,7 +4,7 @@ import { required } from "../../../manager/common/resolve.ts";
 import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
 import { requireFeature } from "../../../model/features/availability.ts";
 import { toTimestamp } from "../../../model/time.ts";
-import { retriedNow, withoutLast } from "../data/backups/health/compare.ts";
+import { withoutBackoff, withoutLast } from "../data/backups/health/compare.ts";
 import { statusOf, writeBackups, writeStatus } from "../data/backups/health/health-job.ts";
 import { noRepository } from "../data/repository/no-repository.ts";
 import { recordImages } from "../images/saved/record-images.ts";
@@ -41,7 +41,7 @@ export function repositoryMethods({
         tx.update("cluster", { ...cluster, repository });
         // The leader's next survey finds out which backups another repository has.
         writeBackups(tx, (backups) =>
-          retriedNow(present?.id === wanted.id ? backups : withoutLast(backups)),
+          withoutBackoff(present?.id === wanted.id ? backups : withoutLast(backups)),
         );
       });
       return {};

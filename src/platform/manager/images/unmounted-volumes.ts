@@ -3,8 +3,8 @@ import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
-import { canKeep } from "../../../model/kept/kept-volumes.ts";
-import { keeperOf, keptFoldersOf } from "../../../model/mounts/kept-paths.ts";
+import { supportsManagedVolumes } from "../../../model/managed/managed-volumes.ts";
+import { composeSlotOf, managedFoldersOf } from "../../../model/mounts/managed-paths.ts";
 import { policyOf } from "../../../model/mounts/volume-policy.ts";
 import { projectPathsOf } from "../../../model/project-files.ts";
 import { withReason } from "../../../model/reasons.ts";
@@ -75,9 +75,9 @@ function warningsOf(task: TaskOfSlot, nodes: readonly Node[], holdings: Holdings
   const paths = holdings.find(nodes, heldName(image)).flatMap((holding) => holding.image.volumes);
   // The path of a mount with a template is known only on the node.
   if (mounts.some(({ target }) => target.includes("{{"))) return [];
-  if (keeperOf(task) !== undefined) {
-    const older = nodes.filter((node) => node.description && !canKeep(node));
-    return (older.length === 0 ? [] : keptFoldersOf(spec, paths)).map(
+  if (composeSlotOf(task) !== undefined) {
+    const older = nodes.filter((node) => node.description && !supportsManagedVolumes(node));
+    return (older.length === 0 ? [] : managedFoldersOf(spec, paths)).map(
       (path) =>
         `data in ${path} is lost with each task on ${listOf(older)}: upgrade Skep there, which keeps what the task has`,
     );

@@ -6,7 +6,7 @@ import { heldPathsOf } from "../../../model/handover/bars.ts";
 import { hasSucceeded, isUnderWay, releasesOf } from "../../../model/releases.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import type { Goals } from "../data/handover/goals.ts";
-import { neighboursOf, pathsToKeep } from "../data/handover/take-over.ts";
+import { otherServicesInStack, pathsToKeep } from "../data/handover/take-over.ts";
 
 // These assertions run before a transaction is committed. If one fails, nothing is written: a request gets an error, and
 // the leader's loop logs it and goes on with the other stacks.
@@ -59,7 +59,7 @@ export function assertHandedOver(
   goals: Goals,
 ): void {
   if (paths.length === 0) return;
-  for (const other of neighboursOf(view, taker).filter(({ id }) => goals.has(id))) {
+  for (const other of otherServicesInStack(view, taker).filter(({ id }) => goals.has(id))) {
     const [held, wanted] = [heldPathsOf(other), pathsToKeep(view, other, goals)];
     const path = paths.find((one) => overlapsAny(one, held) && !overlapsAny(one, wanted));
     assert(path === undefined, `service ${other.id} yields ${path} before another one takes it`);

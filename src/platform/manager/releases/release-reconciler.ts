@@ -1,6 +1,6 @@
 import { isUnderWay, releasesOf, stackOfSpec } from "../../../model/releases.ts";
 import { timestampMs } from "../../../model/time.ts";
-import { stackOfTask } from "../../../model/volumes/guest-task.ts";
+import { stackOfTask } from "../../../model/volumes/foreign-task.ts";
 import type { StoreEvent } from "../../../store/objects.ts";
 import type { Decision, Reconciler } from "../../../store/reconcile-loop.ts";
 import type { StoreView, Transaction } from "../../../store/store-view.ts";

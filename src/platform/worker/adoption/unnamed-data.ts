@@ -1,5 +1,5 @@
 import { dirname, relative } from "node:path";
-import { keptVolumeName } from "../../../api/syntax/kept-volume.ts";
+import { managedVolumeName } from "../../../api/syntax/managed-volume.ts";
 import { fileLabel, folderLabel, marksIn } from "../../../api/syntax/project-files/marks.ts";
 import { suffixOfPath, wordsOfPath } from "../../../api/syntax/project-files/path-names.ts";
 import { stackLabel } from "../../../api/syntax/stack-label.ts";
@@ -128,7 +128,7 @@ function anonymousVolumes({ project, containers, volumes, paths }: HostFacts): D
       const path = volumes.find((one) => one.Name === Name)?.Mountpoint;
       if (!replica || !path || !isAnonymousName(Name) || paths.get(path)?.type === "empty-folder")
         continue;
-      const name = keptVolumeName(project, replica.service, Destination, replica.slot);
+      const name = managedVolumeName(project, replica.service, Destination, replica.slot);
       found.set(Name, volumeAt(project, name, path, {}));
     }
   }

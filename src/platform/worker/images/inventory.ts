@@ -1,7 +1,7 @@
 import type { HeldImage } from "../../../gen/skep/HeldImage.ts";
 import { digestsOf, type StoredImage } from "../../../image/image-index.ts";
 import { originOf, repositoryDigest } from "../../../image/peers/tag-origin.ts";
-import { imageVolumesMax } from "../../../model/kept/kept-volumes.ts";
+import { imageVolumesMax } from "../../../model/managed/managed-volumes.ts";
 
 /** The size of an inventory as JSON, which is enough for about 500 images. Images beyond it are not shared. */
 const inventoryBytesMax = 128 * 1024;

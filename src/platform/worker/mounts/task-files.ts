@@ -29,7 +29,7 @@ import { withImage } from "../../../worker/volumes/fill-volume.ts";
 import type { PrepareMounts } from "../../../worker/volumes/mount-preparer.ts";
 import { type PlannedVolume, planMounts } from "../../../worker/volumes/plan-mounts.ts";
 import type { Volumes } from "../../../worker/volumes/volumes.ts";
-import { hasOutdatedFile, KeptFiles, type WithFiles } from "../kept/kept-files.ts";
+import { hasOutdatedFile, ManagedFiles, type WithFiles } from "../managed/managed-files.ts";
 import { DiskFolders } from "../project-files/disk-folders.ts";
 import { FileMounts } from "../project-files/file-mounts.ts";
 import {
@@ -70,13 +70,13 @@ export class TaskFiles {
   readonly #deps: TaskFilesDeps;
   readonly #disk: DiskFolders;
   readonly #unpacked: FileMounts;
-  readonly #kept: KeptFiles;
+  readonly #kept: ManagedFiles;
   /** By the id of a container that has started. */
   readonly #conflicts = new Map<string, string>();
 
   constructor(deps: TaskFilesDeps) {
     this.#deps = deps;
-    this.#kept = new KeptFiles(deps);
+    this.#kept = new ManagedFiles(deps);
     this.#disk = new DiskFolders(
       join(deps.stateDir, "project-files"),
       deps.volumes.mountFolderOf(""),

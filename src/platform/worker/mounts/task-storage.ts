@@ -2,10 +2,10 @@ import { usesProjectFiles } from "../../../model/project-files.ts";
 import { containerIdOf } from "../../../model/task-name.ts";
 import type { TaskStorage } from "../../../worker/executor/task-storage.ts";
 import type { PrepareMounts } from "../../../worker/volumes/mount-preparer.ts";
-import { hasOutdatedFile } from "../kept/kept-files.ts";
-import { KeptFolders } from "../kept/kept-folders.ts";
-import type { NamingDeps } from "../kept/name-volume.ts";
-import { ShutdownWrites, type ShutdownWritesDeps } from "../kept/shutdown-writes.ts";
+import { hasOutdatedFile } from "../managed/managed-files.ts";
+import { ManagedFolders } from "../managed/managed-folders.ts";
+import type { NamingDeps } from "../managed/name-volume.ts";
+import { ShutdownWrites, type ShutdownWritesDeps } from "../managed/shutdown-writes.ts";
 import { FilesInMemory } from "../older-versions/files-in-memory.ts";
 import { TaskVolumes } from "../volumes/task-volumes.ts";
 import { TaskFiles, type TaskFilesDeps } from "./task-files.ts";
@@ -18,7 +18,7 @@ export function createTaskStorage(
 ): TaskStorage {
   const volumes = new TaskVolumes(deps);
   const files = new TaskFiles(deps);
-  const kept = new KeptFolders({ ...deps, taskVolumes: volumes });
+  const kept = new ManagedFolders({ ...deps, taskVolumes: volumes });
   const shutdownWrites = new ShutdownWrites(deps);
   const inMemory = new FilesInMemory(deps, (task, signal) => files.filesOf(task, signal));
   return {

@@ -5,17 +5,21 @@ import { sleep } from "../../../base/clock.ts";
 import { errorMessage } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
-import { keeperOf, keptFilesOf, keptNameOf } from "../../../model/mounts/kept-paths.ts";
+import {
+  composeSlotOf,
+  managedFilesOf,
+  managedVolumeNameOf,
+} from "../../../model/mounts/managed-paths.ts";
 import { containerIdOf } from "../../../model/task-name.ts";
 import type { MountSpec } from "../../../runtime/container-spec.ts";
-import { type KeptFilesDeps, put, versionOf, type WithFiles } from "../kept/kept-files.ts";
-import { newLabelsOf } from "../kept/kept-mounts.ts";
+import { type ManagedFilesDeps, put, versionOf, type WithFiles } from "../managed/managed-files.ts";
+import { newLabelsOf } from "../managed/managed-mounts.ts";
 import { look, statOf } from "../project-files/entry-files.ts";
 
 const saveEveryMs = 1_000;
 const saveTimeoutMs = 60_000;
 
-type Deps = KeptFilesDeps & { readonly log: Logger };
+type Deps = ManagedFilesDeps & { readonly log: Logger };
 type FilesOf = (task: Task, signal: AbortSignal) => WithFiles;
 
 /** Saves the writable files of tasks that 0.4.0 has started, which have them only in memory. */
@@ -53,7 +57,7 @@ export class FilesInMemory {
 
   /** The mounts of writable files that a started container has only in memory. */
   #inMemory(task: Task): MountSpec[] {
-    const paths = keeperOf(task) ? keptFilesOf(task.spec) : [];
+    const paths = composeSlotOf(task) ? managedFilesOf(task.spec) : [];
     const id = containerIdOf(task.id);
     if (paths.length === 0 || !this.#deps.runtime.find(id)?.startedAtMs) return [];
     return this.#deps.runtime
@@ -63,18 +67,20 @@ export class FilesInMemory {
 
   /** Copies what the task has written to such files into their volumes. */
   async #copy(task: Task, withFiles: WithFiles): Promise<void> {
-    const keeper = keeperOf(task);
+    const composeSlot = composeSlotOf(task);
     const { volumes, runtime } = this.#deps;
     const id = containerIdOf(task.id);
     for (const mount of this.#inMemory(task)) {
       const { source, target } = mount;
       const [stats, last] = [await statOf(source), this.#saved.get(mount)];
-      if (!keeper || !stats?.isFile() || stats.ctimeMs === last?.changedMs) continue;
+      if (!composeSlot || !stats?.isFile() || stats.ctimeMs === last?.changedMs) continue;
       const version = last?.version ?? (await withFiles(target, versionOf));
-      const name = keptNameOf(keeper, target);
+      const name = managedVolumeNameOf(composeSlot, target);
       const hasData = volumes.copies.underName(name)?.isUntouched === false;
       if (hasData || (await look(source))?.content !== version) {
-        const { mountpoint } = await volumes.ensure(name, { labels: newLabelsOf(keeper, target) });
+        const { mountpoint } = await volumes.ensure(name, {
+          labels: newLabelsOf(composeSlot, target),
+        });
         await volumes.copies.change(name, async () => {
           if (volumes.users.runningWith(name).some((other) => other !== id)) return;
           await put(join(mountpoint, version), (draft) => copyFile(source, draft));

@@ -1,10 +1,10 @@
-import { asideLabel } from "../../../api/syntax/kept-volume.ts";
+import { asideLabel } from "../../../api/syntax/managed-volume.ts";
 import { stackLabel } from "../../../api/syntax/stack-label.ts";
 import type { Clock } from "../../../base/clock.ts";
 import { runCommand } from "../../../base/command.ts";
 import { syncFileSystemOf } from "../../../base/kernel/sync-file-system.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
-import { stackOfTask } from "../../../model/volumes/guest-task.ts";
+import { stackOfTask } from "../../../model/volumes/foreign-task.ts";
 import type { Volumes } from "../../../worker/volumes/volumes.ts";
 import { inRoot, makeParents } from "./entry-files.ts";
 

@@ -3,12 +3,12 @@ import { ClusterError, failedPrecondition } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { containerIdOf } from "../../../model/task-name.ts";
-import { isGuestOf } from "../../../model/volumes/guest-task.ts";
+import { isForeignUserOf } from "../../../model/volumes/foreign-task.ts";
 import type { MountSpec } from "../../../runtime/container-spec.ts";
 import type { PrepareMounts } from "../../../worker/volumes/mount-preparer.ts";
 import { type PlannedVolume, planMounts } from "../../../worker/volumes/plan-mounts.ts";
 import type { Volumes } from "../../../worker/volumes/volumes.ts";
-import { judgeUse, type Objection } from "./orders/judge-use.ts";
+import { findUseBlocker, type UseBlocker } from "./orders/use-blocker.ts";
 import type { VolumeAgent } from "./orders/volume-agent.ts";
 
 /** How long a task waits for the right copy, which an order may be about to put in place. */
@@ -86,7 +86,7 @@ export class TaskVolumes {
       // A replacement on another node may be writing to a plugin's volume or a device by now.
       if (!isManaged) return false;
       const [orders, copy] = [agent.ordersOf(name) ?? [], volumes.copies.underName(name)];
-      return judgeUse({ name, service, orders, copy }) === undefined;
+      return findUseBlocker({ name, service, orders, copy }) === undefined;
     });
   }
 
@@ -107,17 +107,17 @@ export class TaskVolumes {
     });
   }
 
-  #findBlocker(task: Task, mounts: readonly PlannedVolume[]): Objection | undefined {
+  #findBlocker(task: Task, mounts: readonly PlannedVolume[]): UseBlocker | undefined {
     const { agent, volumes } = this.#deps;
     const service = task.serviceAnnotations?.name ?? "";
     const blockers = mounts.flatMap(({ name }) => {
       const copy = volumes.copies.underName(name);
-      return judgeUse({ name, service, orders: agent.ordersOf(name), copy }) ?? [];
+      return findUseBlocker({ name, service, orders: agent.ordersOf(name), copy }) ?? [];
     });
     return blockers.find(({ isTransient }) => !isTransient) ?? blockers[0];
   }
 
-  #otherWriter(task: Task, mounts: readonly PlannedVolume[]): Objection | undefined {
+  #otherWriter(task: Task, mounts: readonly PlannedVolume[]): UseBlocker | undefined {
     const { copies, users } = this.#deps.volumes;
     for (const mount of mounts) {
       const { name, readOnly } = mount;
@@ -126,7 +126,7 @@ export class TaskVolumes {
       const other = this.#runningWith([mount], task).find(
         ({ task: neighbour, isStopping }) =>
           isStopping &&
-          !isGuestOf(neighbour, task, name) &&
+          !isForeignUserOf(neighbour, task, name) &&
           writers.some(({ containerId }) => containerId === containerIdOf(neighbour.id)),
       );
       if (other === undefined) continue;
@@ -150,7 +150,7 @@ export class TaskVolumes {
     task: Task,
     mounts: readonly PlannedVolume[],
     signal: AbortSignal,
-    findBlocker: () => Objection | undefined,
+    findBlocker: () => UseBlocker | undefined,
   ): Promise<void> {
     const { volumes, agent, clock, log } = this.#deps;
     if (mounts.length === 0) return;

@@ -12,7 +12,7 @@ import type { ReleaseStep, ReleaseStepInput } from "../../../gen/skep/ReleaseSte
 import type { RollbackOptions } from "../../../gen/skep/RollbackOptions.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { StepProgress } from "../../../gen/skep/StepProgress.ts";
-import { imageVolumesMax } from "../../../model/kept/kept-volumes.ts";
+import { imageVolumesMax } from "../../../model/managed/managed-volumes.ts";
 import { isWell } from "../../../model/routes/update-probe.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 import { timestampJson } from "../fields/time.ts";

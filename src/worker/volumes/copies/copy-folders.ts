@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { mkdir, readdir, stat, utimes } from "node:fs/promises";
 import { join } from "node:path";
-import { keptPathIn } from "../../../api/syntax/kept-volume.ts";
+import { managedPathIn } from "../../../api/syntax/managed-volume.ts";
 import { deviceLocationOf } from "../../../api/syntax/storage-path.ts";
 import { setMarker, syncFolder } from "../../../base/atomic-file.ts";
 import { isDiskFailure } from "../../../base/errors.ts";
@@ -94,7 +94,7 @@ export class CopyFolders {
       isEmpty,
       isSealed,
       ...marked,
-      ...(keptPathIn(labels) !== undefined && {
+      ...(managedPathIn(labels) !== undefined && {
         isUntouched: !adoption && (await isUntouched(dataPath)),
       }),
     };
@@ -112,7 +112,9 @@ export class CopyFolders {
     const sinceMs = Math.round((await stat(folder)).mtimeMs);
     const copy: Copy = { id, name, state, dataPath, labels, isEmpty, isSealed: false, sinceMs };
     const hasWrites =
-      state === "COPY_ASIDE" && keptPathIn(labels) !== undefined && !(await isUntouched(dataPath));
+      state === "COPY_ASIDE" &&
+      managedPathIn(labels) !== undefined &&
+      !(await isUntouched(dataPath));
     return hasWrites ? { ...copy, hasWrites } : copy;
   }
 

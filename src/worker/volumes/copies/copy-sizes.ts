@@ -52,7 +52,7 @@ export async function diskUsage(path: string): Promise<number> {
 type Folder = Pick<Copy, "id" | "name" | "dataPath"> & Partial<Pick<Copy, "state" | "isEmpty">>;
 
 /** What decides the order and the times of measurements. */
-export interface Circumstances {
+export interface MeasureContext {
   /** The figures of the disk; NaN if they are unknown. */
   readonly usedBytes: number;
   readonly freeBytes: number;
@@ -105,7 +105,7 @@ export class CopySizes {
   }
 
   /** Begins to measure those that have been due longest, and those that may have changed the use of the disk. */
-  measureDue(copies: readonly Folder[], now: Circumstances): void {
+  measureDue(copies: readonly Folder[], now: MeasureContext): void {
     const folders = [...copies, ...this.#anonymous];
     const ids = new Set(folders.map(({ id }) => id));
     for (const id of this.#dueAtMs.keys()) {
@@ -134,7 +134,7 @@ export class CopySizes {
     for (const folder of next) void this.#measure(folder, now.freeBytes);
   }
 
-  #chooseEarlyCandidates(idle: readonly Folder[], { isMounted }: Circumstances): void {
+  #chooseEarlyCandidates(idle: readonly Folder[], { isMounted }: MeasureContext): void {
     const rank = ({ endedAtMs, hasChanged }: Measured) =>
       endedAtMs - (hasChanged ? headStartMs : 0);
     this.#earlyCandidates = idle

@@ -18,7 +18,7 @@ export async function isUntouched(dataPath: string): Promise<boolean> {
 }
 
 /** Runs `seed`, whose files do not count as data. No task may be able to create a file meanwhile. */
-export async function giveFiles(dataPath: string, seed: () => Promise<void>): Promise<void> {
+export async function seedFiles(dataPath: string, seed: () => Promise<void>): Promise<void> {
   const wasUntouched = await isUntouched(dataPath);
   await seed();
   if (!wasUntouched) return;

@@ -7,7 +7,7 @@ import { taskItem } from "../../../../src/manager/dispatcher/assignments.ts";
 import { changesOf } from "../../../../src/manager/orchestrator/apply-action.ts";
 import { nodesOf } from "../../../../src/manager/orchestrator/node-list.ts";
 import { reconcileService } from "../../../../src/manager/orchestrator/reconcile-service.ts";
-import { isolationPatienceMs } from "../../../../src/manager/orchestrator/unreachable/replacement-wait.ts";
+import { isolationTimeoutMs } from "../../../../src/manager/orchestrator/unreachable/replacement-wait.ts";
 import {
   isUnreachable,
   isUpOn,
@@ -155,7 +155,7 @@ describe("a task whose node the leader has lost", () => {
     ],
     "is not run twice by a leader that has lost all nodes": [isolated, "serving READY"],
     "is run again by such a leader in the end": [
-      { ...isolated, laterMs: isolationPatienceMs },
+      { ...isolated, laterMs: isolationTimeoutMs },
       "serving COMPLETE",
     ],
     "counts if it has completed meanwhile": [

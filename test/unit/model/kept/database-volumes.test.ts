@@ -1,4 +1,4 @@
-import { persistsToAnonymousVolume } from "../../../../src/model/kept/database-volumes.ts";
+import { persistsToAnonymousVolume } from "../../../../src/model/managed/database-volumes.ts";
 import { table } from "../../../support/tables.ts";
 import { aMounter, type Mounting } from "../../platform/manager/data/volumes/mounting-services.ts";
 

@@ -1,6 +1,6 @@
 import type { FoundPathJson } from "../../../../src/api/wire/cluster-volume.ts";
 import type { MountJson, ServiceSpecJson } from "../../../../src/api/wire/service.ts";
-import { pathReport, withMadeFolders } from "../../../../src/project/folders/host-paths.ts";
+import { pathReport, withCreatedFolders } from "../../../../src/project/folders/host-paths.ts";
 import { having, partOf, table } from "../../../support/tables.ts";
 import { read } from "../helpers.ts";
 
@@ -29,7 +29,7 @@ function decide({ path = "/srv", mount = "", mode = "replicated", found, running
         : [[path, { Path: path, Nodes: [], LocalNodeIDs: [], IsComplete: true, ...found }]],
     ),
   };
-  const model = withMadeFolders(written, facts);
+  const model = withCreatedFolders(written, facts);
   const isMade = model.services[0]?.fields.volumes?.[0]?.bind?.create_host_path === true;
   return { isMade, ...pathReport(model, path, facts) };
 }

@@ -1,4 +1,4 @@
-import { renewalLabel } from "../../../../src/api/syntax/kept-volume.ts";
+import { renewalLabel } from "../../../../src/api/syntax/managed-volume.ts";
 import { having, table } from "../../../support/tables.ts";
 import { amd, arm, deployed, earlier, fails, gives, quiet, readUp, warns } from "./read-up.ts";
 

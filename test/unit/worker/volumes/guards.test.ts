@@ -9,14 +9,14 @@ import {
   checkNewPolicy,
   checkRemoval,
   checkStandaloneUse,
-  type RemovalFacts,
   type StandaloneUse,
+  type VolumeUsage,
 } from "../../../../src/worker/volumes/guards.ts";
 import { accepted, type Parts, partOf, refused, table } from "../../../support/tables.ts";
 
 table(
   "a node's removal of a volume",
-  (facts: Partial<RemovalFacts>) =>
+  (facts: Partial<VolumeUsage>) =>
     checkRemoval("data", { containerIds: [], services: [], isHeld: false, ...facts }),
   {
     "takes an unused one": [{}, accepted],

@@ -3,7 +3,7 @@ import { policyLabel } from "../../../../src/api/syntax/volume-labels.ts";
 import {
   checkNewPolicy,
   checkRemoval,
-  type RemovalFacts,
+  type VolumeUsage,
 } from "../../../../src/worker/volumes/guards.ts";
 import { changedOptions, needsMount, type Volume } from "../../../../src/worker/volumes/volume.ts";
 import { accepted, type Parts, partOf, refused, table } from "../../../support/tables.ts";
@@ -47,7 +47,7 @@ const hasDetails = (details: object) => (call: () => unknown) => assert.throws(c
 
 table(
   "a refused removal tells clients",
-  (given: Partial<RemovalFacts>) =>
+  (given: Partial<VolumeUsage>) =>
     checkRemoval("data", { containerIds: ["c"], services: [], isHeld: false, ...given }),
   {
     "of a service's data": [{ services: ["db"] }, hasDetails({ reason: "service-data" })],

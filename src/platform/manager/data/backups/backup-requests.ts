@@ -17,7 +17,7 @@ import { consistencyGroupOf, isUnused } from "../volumes/consistency-group.ts";
 import { listVolumes } from "../volumes/list-volumes.ts";
 import { noSuchVolume } from "../volumes/remove-volumes.ts";
 import { checkIdle, startTransfer, type TransferContext } from "../volumes/start-transfer.ts";
-import { backupObstacle } from "./backup-obstacle.ts";
+import { backupBlocker } from "./backup-blocker.ts";
 import { dueMsOf, noBackups, reportOf } from "./plan-backup.ts";
 import { restoreTarget } from "./restore-target.ts";
 
@@ -28,7 +28,7 @@ const volumeIdForm = /^[a-zA-Z0-9][\w.-]{0,254}(@[a-zA-Z0-9][\w.-]{0,254})?$/;
 /** Asks for a backup, and returns its id. One that runs already may show an earlier instant, so this one follows it. */
 export function requestBackup(tx: Transaction, ref: string, newId: () => string): string {
   const volume = trackedVolume(tx, ref);
-  const obstacle = backupObstacle(tx, volume);
+  const obstacle = backupBlocker(tx, volume);
   if (obstacle !== undefined)
     throw failedPrecondition(`volume ${ref} cannot be backed up: ${obstacle.reason}`);
   const backups = volume.backups ?? noBackups;

@@ -13,8 +13,8 @@ import { homeStateOf } from "../../../../model/volumes/home-state.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { noRepositoryText } from "../repository/no-repository.ts";
 import type { TransferContext } from "../volumes/start-transfer.ts";
-import { backupObstacle } from "./backup-obstacle.ts";
-import { isResting, markIfUnused } from "./resting.ts";
+import { backupBlocker } from "./backup-blocker.ts";
+import { isScheduleSuspended, markIfUnused } from "./suspended-schedule.ts";
 
 /** The wait before a scheduled backup is tried again doubles with each failure. */
 const retries = { initialMs: 30_000, maxMs: 3_600_000 };
@@ -44,10 +44,11 @@ export function planBackup(
   if (backups.run !== null) return followRun(view, volume, backups.run, nowMs);
   if (backups.requestedId === "" && (dueMsOf(view, volume, nowMs) ?? Infinity) > nowMs)
     return undefined;
-  const blocker = backupObstacle(view, volume);
-  if (blocker?.passes && (backups.requestedId === "" || volume.home !== null)) return undefined;
+  const blocker = backupBlocker(view, volume);
+  if (blocker?.isTransient && (backups.requestedId === "" || volume.home !== null))
+    return undefined;
   const tried = { ...backups, requestedId: "", triedAt: toTimestamp(nowMs) };
-  if (blocker !== undefined) return failed(tried, blocker.reason, nowMs);
+  if (blocker !== undefined) return withFailure(tried, blocker.reason, nowMs);
   return {
     ...tried,
     run: { ...runOf(volume, backups.requestedId || newId()), ...markIfUnused(view, volume) },
@@ -66,7 +67,7 @@ export function dueMsOf(
   volume: Volume,
   nowMs = Infinity,
 ): number | undefined {
-  if (isResting(volume)) return undefined;
+  if (isScheduleSuspended(volume)) return undefined;
   const { labels, backups, meta } = volume;
   const { triedAt, failedAt, failures, missing } = backups ?? noBackups;
   if (!hasBackupSchedule(labels) && !missing) return undefined;
@@ -103,14 +104,15 @@ function followRun(
   const node = view.get("node", run.nodeId);
   const report = reportOf(view, run);
   if (report?.result) return withSuccess(volume, report.result, nowMs);
-  if (node === undefined) return failed(ended, "its node was removed from the swarm", nowMs);
+  if (node === undefined) return withFailure(ended, "its node was removed from the swarm", nowMs);
   const host = hostnameOf(node);
-  if (report?.failure) return failed(ended, `node ${host}: ${report.failure}`, nowMs);
-  if (isDown(node) || !inventoryOf(node)) return failed(ended, `node ${host} went down`, nowMs);
-  if (!view.cluster()?.repository) return failed(ended, noRepositoryText, nowMs);
+  if (report?.failure) return withFailure(ended, `node ${host}: ${report.failure}`, nowMs);
+  if (isDown(node) || !inventoryOf(node))
+    return withFailure(ended, `node ${host} went down`, nowMs);
+  if (!view.cluster()?.repository) return withFailure(ended, noRepositoryText, nowMs);
   const { transfer, home } = volume;
   if (home !== null && homeStateOf(view, volume.name, home).kind === "outdated") {
-    return failed(ended, `node ${host} has come back with older data`, nowMs);
+    return withFailure(ended, `node ${host} has come back with older data`, nowMs);
   }
   const needsVolume = !report || ["BACKUP_QUEUED", "BACKUP_COPYING"].includes(report.phase);
   if (!needsVolume || (transfer?.stage !== "STAGE_FINAL" && home?.copyId === run.copyId)) {
@@ -119,7 +121,7 @@ function followRun(
   // The tasks are stopped for a transfer, which must not wait. A move brings the same data to another node.
   return transfer?.kind === "TRANSFER_MOVE"
     ? { ...ended, requestedId: ended.requestedId || run.id }
-    : failed(ended, "its data was replaced or removed before it was copied", nowMs);
+    : withFailure(ended, "its data was replaced or removed before it was copied", nowMs);
 }
 
 function withSuccess(
@@ -145,7 +147,7 @@ function withSuccess(
 }
 
 /** Pure: the state after a backup that has failed. */
-export function failed(backups: VolumeBackups, reason: string, nowMs: number): VolumeBackups {
+export function withFailure(backups: VolumeBackups, reason: string, nowMs: number): VolumeBackups {
   const error = reason.slice(0, errorLengthMax);
   return { ...backups, error, failures: backups.failures + 1, failedAt: toTimestamp(nowMs) };
 }

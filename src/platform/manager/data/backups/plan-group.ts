@@ -4,18 +4,18 @@ import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { refusesBackups } from "../../../../model/backups/backup-labels.ts";
 import { activeCopyOn } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { companionsOf } from "../volumes/companions.ts";
+import { linkedVolumesOf } from "../volumes/linked-volumes.ts";
 import type { TransferContext } from "../volumes/start-transfer.ts";
-import { backupObstacle } from "./backup-obstacle.ts";
-import { failed, noBackups, planBackup, runOf } from "./plan-backup.ts";
-import { markIfUnused, woken } from "./resting.ts";
+import { backupBlocker } from "./backup-blocker.ts";
+import { noBackups, planBackup, runOf, withFailure } from "./plan-backup.ts";
+import { markIfUnused, resumeIfUsed } from "./suspended-schedule.ts";
 
 /**
  * Pure: the volumes whose backups change next. Volumes that a task writes together begin together, because a database
  * cannot recover from data and a log of different instants.
  */
 export function planGroup(view: StoreView, volume: Volume, context: TransferContext): Volume[] {
-  const awake = woken(view, volume);
+  const awake = resumeIfUsed(view, volume);
   if (awake !== undefined) return [{ ...volume, backups: awake }];
   const backups = planBackup(view, volume, context);
   const before = volume.backups ?? noBackups;
@@ -28,11 +28,11 @@ export function planGroup(view: StoreView, volume: Volume, context: TransferCont
   const others = run === null ? [] : savedWith(view, volume, run);
   if (run === null || others.length === 0) return [{ ...volume, backups }];
   for (const other of others) {
-    const blocker = backupObstacle(view, other);
-    if (other.backups?.run || blocker?.passes) return [];
+    const blocker = backupBlocker(view, other);
+    if (other.backups?.run || blocker?.isTransient) return [];
     if (blocker === undefined) continue;
     const reason = `volume ${other.id} must be saved with it, but ${blocker.reason}`;
-    return [{ ...volume, backups: failed({ ...backups, run: null }, reason, context.nowMs) }];
+    return [{ ...volume, backups: withFailure({ ...backups, run: null }, reason, context.nowMs) }];
   }
   const group = { id: context.newId(), volumeIds: [volume, ...others].map(({ id }) => id) };
   const join = (other: Volume): Volume => {
@@ -46,7 +46,7 @@ export function planGroup(view: StoreView, volume: Volume, context: TransferCont
 
 // No task writes a volume of another node together with this one.
 function savedWith(view: StoreView, volume: Volume, { nodeId }: BackupRun): Volume[] {
-  return companionsOf(view, volume, "written").filter(
+  return linkedVolumesOf(view, volume, "written").filter(
     ({ name, home, labels }) =>
       home?.nodeId === nodeId &&
       (home.copyId !== "" || activeCopyOn(view.get("node", nodeId), name) !== undefined) &&

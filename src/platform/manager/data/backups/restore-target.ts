@@ -7,14 +7,14 @@ import { features, hasFeature } from "../../../../model/features/features.ts";
 import { allows } from "../../../../model/volumes/allowed-nodes.ts";
 import { hostnameOf, inventoryOf, isDown } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { companionsOf } from "../volumes/companions.ts";
+import { linkedVolumesOf } from "../volumes/linked-volumes.ts";
+import { placementGroupOf, usersToMoveAll } from "../volumes/placement-group.ts";
 import { replacementBlocker } from "../volumes/start-transfer.ts";
 import {
   areStranded,
   byUnmetConstraints,
   withPlannedConstraints,
 } from "../volumes/stranded-users.ts";
-import { groupOf, usersToMoveAll } from "../volumes/volume-group.ts";
 import type { User } from "../volumes/volume-tasks.ts";
 
 /** The maximum number of nodes whose reasons an error lists. */
@@ -32,7 +32,7 @@ export function restoreTarget(
   isFromOther = false,
 ): Node {
   // The other volumes of the placement group will follow this one, so their users count too.
-  const users = usersToMoveAll(view, groupOf(view, volume)).map((user) =>
+  const users = usersToMoveAll(view, placementGroupOf(view, volume)).map((user) =>
     withPlannedConstraints(view, user),
   );
   const bound = wanted ?? liveNodeOf(view)(volume)[0] ?? nodeOfGroup(view, volume, users);
@@ -57,7 +57,7 @@ export function restoreTarget(
 
 // Constraints that were changed between two restores may exclude the node of the first. That volume then follows.
 function nodeOfGroup(view: StoreView, volume: Volume, users: readonly User[]): Node | undefined {
-  return companionsOf(view, volume, "mounted")
+  return linkedVolumesOf(view, volume, "mounted")
     .flatMap(liveNodeOf(view))
     .find((node) => users.every(({ next }) => allows(next.spec, node)) || areStranded(view, users));
 }

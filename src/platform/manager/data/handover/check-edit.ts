@@ -4,9 +4,9 @@ import { failedPrecondition } from "../../../../base/errors.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import { wantedPathsOf } from "../../../../model/handover/storages.ts";
-import { imageVolumesOf, type PlannedImages } from "../../../../model/kept/kept-volumes.ts";
-import { dataOwnerNamed } from "../../../../model/kept/records.ts";
-import { isOfCompose, keptFoldersOf } from "../../../../model/mounts/kept-paths.ts";
+import { imageVolumesOf, type PlannedImages } from "../../../../model/managed/managed-volumes.ts";
+import { dataOwnerNamed } from "../../../../model/managed/records.ts";
+import { isOfCompose, managedFoldersOf } from "../../../../model/mounts/managed-paths.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
 import { isJob } from "../../../../model/service-mode.ts";
 import { rollbackTargetOf } from "../../../../model/specs/spec-history.ts";
@@ -16,7 +16,7 @@ import { checkDatabaseServers } from "./databases.ts";
 import { deletedVolumesOf } from "./deleted-data.ts";
 import { type Edit, nameOf, shortNameOf } from "./edit.ts";
 import { dataChangesOf } from "./left-behind.ts";
-import { checkHeirs, checkOtherStacks, checkStrays } from "./other-writers.ts";
+import { checkImplicitWriters, checkOrphanWriters, checkOtherStacks } from "./other-writers.ts";
 import { successorAt } from "./take-over.ts";
 
 /** What an edit does to data. */
@@ -60,7 +60,10 @@ function unmanagedVolumeWarning(
   plan: PlannedImages,
 ): string | [] {
   if (isOfCompose(spec.task) || isJob({ spec })) return [];
-  const paths = keptFoldersOf(spec.task, imageVolumesOf(view.all("node"), spec.task, plan) ?? []);
+  const paths = managedFoldersOf(
+    spec.task,
+    imageVolumesOf(view.all("node"), spec.task, plan) ?? [],
+  );
   if (paths.length === 0) return [];
   return `service ${nameOf(spec)} still runs as \`stack deploy\` made it, so each new task begins without the data in ${paths.join(", ")}; to keep it, add \`${composeServiceLabel}: ${shortNameOf(spec)}\` to its labels, which restarts it once`;
 }
@@ -111,14 +114,14 @@ function check(
   const foreign = all.filter((spec) => !isOwn(spec) && stackOfSpec(spec) !== stack);
   const changes = dataChangesOf(view, edit);
   const ofWriters = [
-    ...checkStrays(edit),
+    ...checkOrphanWriters(edit),
     ...checkDatabaseServers(
       view,
       edit,
       all.filter((spec) => !isOwn(spec)),
     ),
     ...checkOtherStacks(view, edit, foreign),
-    ...checkHeirs(view, edit),
+    ...checkImplicitWriters(view, edit),
   ];
   return {
     warnings: [...new Set([...ofWriters, ...changes.map(({ text }) => text)])],

@@ -1,4 +1,3 @@
-import { nameOf } from "./edit.ts";
 import { isDeepStrictEqual } from "node:util";
 import { anySlot, describeStorage } from "../../../../api/syntax/storage-path.ts";
 import { failedPrecondition } from "../../../../base/errors.ts";
@@ -17,11 +16,12 @@ import { hostPathPolicyOf } from "../../../../model/host-paths-label.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
 import { desiredReplicas, isGlobal } from "../../../../model/service-mode.ts";
 import { allows } from "../../../../model/volumes/allowed-nodes.ts";
-import { isKeptApart, isSingle, mostReplicas } from "../../../../model/volumes/sharing.ts";
+import { isSingle, mostReplicas, mustSpreadReplicas } from "../../../../model/volumes/sharing.ts";
 import { taskOfSlot, volumeOfMount } from "../../../../model/volumes/task-volumes.ts";
 import { trackedVolumesOf } from "../../../../model/volumes/tracking.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import type { Edit } from "./edit.ts";
+import { nameOf } from "./edit.ts";
 
 /** Slots beyond this are left to the scheduler's check. */
 const slotsMax = 16;
@@ -94,7 +94,7 @@ function replicasShare(
   };
   if (isSingle(service)) return false;
   if (keys.size < nodes.length) return true;
-  if (isKeptApart(service) || path.includes("{{.Node.")) return false;
+  if (mustSpreadReplicas(service) || path.includes("{{.Node.")) return false;
   const task = taskOfSlot(service, 1);
   const volume = volumeOfMount(task, mount);
   const isTracked = trackedVolumesOf(view, service, task).some(({ name }) => name === volume?.name);
@@ -138,7 +138,7 @@ function addsConflict(view: StoreView, spec: ServiceSpec): boolean {
   const [before, after] = [stored, spec].map((version) => exclusiveFilesOf(version)?.path);
   const placementOf = (version: ServiceSpec | null) => [
     version?.task?.placement?.constraints ?? [],
-    isKeptApart({ id: "", spec: version }),
+    mustSpreadReplicas({ id: "", spec: version }),
   ];
   return (
     before !== after ||

@@ -1,5 +1,5 @@
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
-import { dataOwnerNamed, recordsOf } from "../../../../model/kept/records.ts";
+import { dataOwnerNamed, recordsOf } from "../../../../model/managed/records.ts";
 import { copiesOf } from "../../../../model/volumes/copies.ts";
 import { nodesWithoutInventory } from "../../../../model/volumes/home-state.ts";
 import { taskOfSlot, volumeNamed } from "../../../../model/volumes/task-volumes.ts";

@@ -5,8 +5,8 @@ import type { Node } from "../../../../gen/skep/Node.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import { type Storage, storagesOf, writerOf } from "../../../../model/handover/storages.ts";
 import { overlapsOnNodes } from "../../../../model/host-paths/locations.ts";
-import type { PlannedImages } from "../../../../model/kept/kept-volumes.ts";
-import { targetOf } from "../../../../model/mounts/kept-paths.ts";
+import type { PlannedImages } from "../../../../model/managed/managed-volumes.ts";
+import { targetOf } from "../../../../model/mounts/managed-paths.ts";
 import { policyOf } from "../../../../model/mounts/volume-policy.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
 
@@ -48,7 +48,7 @@ export function areAlike(a: Use, b: Use): boolean {
 }
 
 /** Whether they also have the same command. */
-export function areTwins(a: Use, b: Use): boolean {
+export function runSameCommand(a: Use, b: Use): boolean {
   const command = ({ spec }: Use) => [spec.task?.container?.command, spec.task?.container?.args];
   return areAlike(a, b) && isDeepStrictEqual(command(a), command(b));
 }

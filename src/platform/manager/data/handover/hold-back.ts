@@ -6,7 +6,7 @@ import { heldPathsOf } from "../../../../model/handover/bars.ts";
 import { namesOf } from "../../../../model/handover/storages.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { areAlike, nameOf, overlap, usesOf } from "./edit.ts";
-import { neighboursOf, takeOver } from "./take-over.ts";
+import { otherServicesInStack, takeOver } from "./take-over.ts";
 
 // `docker stack deploy` sends its services one by one in any order, and drops the warnings for a new one. So a renamed
 // service looks like an added one until the deploy has ended without naming the old one (decision 0122).
@@ -46,7 +46,7 @@ function conflictsOf(
   const usesBy = ({ spec }: Service) => usesOf(spec ? [spec] : []);
   const own = usesBy(service);
   if (own.length === 0) return [];
-  return neighboursOf(view, service)
+  return otherServicesInStack(view, service)
     .filter(({ id }) => !inSameFiles.includes(id))
     .flatMap((other) => usesBy(other).filter(({ path }) => overlapsAny(path, heldPathsOf(other))))
     .flatMap((theirs) =>

@@ -12,16 +12,20 @@ import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import { pathsOf, writerOf } from "../../../../model/handover/storages.ts";
 import { locationOn } from "../../../../model/host-paths/locations.ts";
 import { answersPaths, hasFilesAt, pathKindOn } from "../../../../model/host-paths/path-answers.ts";
-import { imageVolumesOf, type PlannedImages } from "../../../../model/kept/kept-volumes.ts";
-import type { DataRecord } from "../../../../model/kept/records.ts";
+import { imageVolumesOf, type PlannedImages } from "../../../../model/managed/managed-volumes.ts";
+import type { DataRecord } from "../../../../model/managed/records.ts";
 import {
   dataOwnerNamed,
   isStored,
   recordedSlotsOf,
   recordsOf,
-} from "../../../../model/kept/records.ts";
-import { allNodesCopy } from "../../../../model/kept/shared-copies.ts";
-import { keptFilesOf, keptFoldersOf, targetOf } from "../../../../model/mounts/kept-paths.ts";
+} from "../../../../model/managed/records.ts";
+import { allNodesCopy } from "../../../../model/managed/shared-copies.ts";
+import {
+  managedFilesOf,
+  managedFoldersOf,
+  targetOf,
+} from "../../../../model/mounts/managed-paths.ts";
 import { hasSucceeded, releasesOf } from "../../../../model/releases.ts";
 import { isGlobal } from "../../../../model/service-mode.ts";
 import { sameServiceSpec } from "../../../../model/specs/same-specs.ts";
@@ -155,7 +159,9 @@ function leavesFolder(
 
 function hasVolumeAt(view: StoreView, slotEdit: SlotEdit, path: string): boolean {
   const { task } = slotEdit.spec;
-  return keptFoldersOf(task, imageVolumesOf(view.all("node"), task, slotEdit) ?? []).includes(path);
+  return managedFoldersOf(task, imageVolumesOf(view.all("node"), task, slotEdit) ?? []).includes(
+    path,
+  );
 }
 
 // Dropping a read-only mount leaves data behind only if no other service mounts that volume of the stack.
@@ -296,7 +302,7 @@ function undoAdvice(
   const way = release
     ? `\`skep stack rollback ${stack} --to ${release.number}\` returns to it`
     : "to keep using it, mount it as before";
-  const isFile = keptFilesOf(old.spec?.task ?? null).includes(record.path);
+  const isFile = managedFilesOf(old.spec?.task ?? null).includes(record.path);
   const sources = after.map(({ source }) => source);
   const isPart = record.source.includes("/") || overlapsAny(record.source, sources);
   const hasDevice = (record.location ?? record.source) !== record.source;

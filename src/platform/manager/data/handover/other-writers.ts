@@ -2,17 +2,17 @@ import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import { describeStorage, overlapsAny } from "../../../../api/syntax/storage-path.ts";
 import { type ClusterError, failedPrecondition } from "../../../../base/errors.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
-import { dataOwnerNamed, heirsInUse } from "../../../../model/kept/records.ts";
+import { dataOwnerNamed, destinationsInUse } from "../../../../model/managed/records.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
 import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import {
   areAlike,
-  areTwins,
   type Edit,
   gainedUses,
   nameOf,
   overlap,
+  runSameCommand,
   shortNameOf,
   type Use,
   usesOf,
@@ -60,7 +60,7 @@ export function checkOtherStacks(
  * Pure: warns of a new writer beside a service of the stack that the request does not have. Throws FAILED_PRECONDITION
  * if a release has plainly renamed that service, and would not remove it.
  */
-export function checkStrays(edit: Edit): string[] {
+export function checkOrphanWriters(edit: Edit): string[] {
   const orphans = usesOf(
     edit.after.filter((spec) => !edit.requested.includes(spec) && spec.replicated?.replicas !== 0),
   );
@@ -72,7 +72,7 @@ export function checkStrays(edit: Edit): string[] {
     orphans
       .filter((orphan) => overlap([], use, orphan))
       .flatMap((orphan) => {
-        const [name, isRenamed] = [nameOf(orphan.spec), areTwins(use, orphan)];
+        const [name, isRenamed] = [nameOf(orphan.spec), runSameCommand(use, orphan)];
         const start = `service ${nameOf(use.spec)} would write ${describeStorage(use.path)} beside service ${name}`;
         const way = `if it replaces that one, deploy with --prune, or first run \`skep service rm ${name}\``;
         if (!edit.isWhole) return isRenamed ? `${start}, which runs the same program: ${way}` : [];
@@ -84,10 +84,10 @@ export function checkStrays(edit: Edit): string[] {
 }
 
 /** Pure: warns of a new writer of a volume that another service has without a mount, because its data has moved there. */
-export function checkHeirs(view: StoreView, edit: Edit): string[] {
+export function checkImplicitWriters(view: StoreView, edit: Edit): string[] {
   const [gained, had] = [gainedUses(edit), usesOf(edit.before)];
   return (gained.length > 0 ? edit.after : []).flatMap((spec) =>
-    heirsInUse(view, { id: "", ...dataOwnerNamed(view, nameOf(spec)), spec })
+    destinationsInUse(view, { id: "", ...dataOwnerNamed(view, nameOf(spec)), spec })
       .filter(
         ({ name }) =>
           !had.some((use) => nameOf(use.spec) === nameOf(spec) && overlapsAny(name, [use.path])),
@@ -116,7 +116,7 @@ function isCopyOfStack(
     .map(shortNameOf);
   const common = own.filter((spec) => theirs.includes(shortNameOf(spec))).length;
   if (!areAlike(use, other) || common === 0) return false;
-  const isRenamed = !theirs.includes(shortNameOf(use.spec)) && areTwins(use, other);
+  const isRenamed = !theirs.includes(shortNameOf(use.spec)) && runSameCommand(use, other);
   return 2 * (common + Number(isRenamed)) > Math.min(own.length, theirs.length);
 }
 

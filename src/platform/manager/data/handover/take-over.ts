@@ -10,10 +10,10 @@ import {
   writerOf,
 } from "../../../../model/handover/storages.ts";
 import { overlapsOnNodes } from "../../../../model/host-paths/locations.ts";
-import { heirsInUse } from "../../../../model/kept/records.ts";
+import { destinationsInUse } from "../../../../model/managed/records.ts";
 import { mayStillRun } from "../../../../model/may-still-run.ts";
 import { releasesOf, stackOfSpec } from "../../../../model/releases.ts";
-import { isGuestOf } from "../../../../model/volumes/guest-task.ts";
+import { isForeignUserOf } from "../../../../model/volumes/foreign-task.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { type Goals, goalsOf } from "./goals.ts";
 
@@ -40,7 +40,7 @@ export function takeOver(
 ): Pick<Service, "handover"> {
   if (paths.length === 0) return {};
   const nodes = [...tx.all("node")];
-  for (const other of neighboursOf(tx, newWriter)) {
+  for (const other of otherServicesInStack(tx, newWriter)) {
     const wanted = pathsToKeep(tx, other, goals);
     const possible = possiblePathsOf(tx, other);
     const yieldedPaths = paths.filter(
@@ -90,7 +90,7 @@ export function takeOverAlone(
 /** Pure: the service that holds a path which this one has yielded. */
 export function successorAt(view: StoreView, service: Service, path: string): Service | undefined {
   if (!overlapsAny(path, service.handover?.yielded ?? [])) return undefined;
-  return neighboursOf(view, service).find((other) =>
+  return otherServicesInStack(view, service).find((other) =>
     overlapsOnNodes(view.all("node"), path, heldPathsOf(other)),
   );
 }
@@ -105,7 +105,7 @@ export function yieldPaths(tx: Transaction, service: Service, paths: readonly st
 }
 
 /** The other services of the same stack. No service makes one of another stack yield. */
-export function neighboursOf(view: StoreView, { id, spec }: NewWriter): Service[] {
+export function otherServicesInStack(view: StoreView, { id, spec }: NewWriter): Service[] {
   return [...view.all("service")].filter(
     (other) =>
       other.id !== id && !other.pendingDelete && stackOfSpec(other.spec) === stackOfSpec(spec),
@@ -117,7 +117,7 @@ export function neighboursOf(view: StoreView, { id, spec }: NewWriter): Service[
 export function pathsToKeep(view: StoreView, service: Service, goals: Goals): string[] {
   const goal = goals.has(service.id) ? goals.get(service.id) : service.spec;
   const destinations = service.kept
-    ? heirsInUse(view, { ...service, spec: goal ?? null }).map(({ name }) => name)
+    ? destinationsInUse(view, { ...service, spec: goal ?? null }).map(({ name }) => name)
     : [];
   const [release] = destinations.length > 0 ? releasesOf(view, stackOfSpec(service.spec)) : [];
   const before = release?.steps.find(({ serviceId }) => serviceId === service.id)?.before;
@@ -137,13 +137,13 @@ function possiblePathsOf(view: StoreView, { id, spec, previousSpec }: Service): 
 // A task of another stack that already shares the volume with this one keeps doing so, and need not be awaited.
 function isBesideOwner(view: StoreView, task: Task, newWriter: NewWriter, path: string): boolean {
   const [name = ""] = path.split("/");
-  return neighboursOf(view, newWriter)
+  return otherServicesInStack(view, newWriter)
     .flatMap(({ id }) => view.tasksOfService(id))
     .some(
       (own) =>
         own.status?.state === "RUNNING" &&
         name !== "" &&
-        isGuestOf(task, own, name) &&
+        isForeignUserOf(task, own, name) &&
         overlapsAny(path, pathsOf(own)),
     );
 }

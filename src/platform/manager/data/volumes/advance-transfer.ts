@@ -6,10 +6,10 @@ import { agreedNowMs, confirmedMs } from "../../../../model/agreed-time.ts";
 import { timestampMs, toTimestamp } from "../../../../model/time.ts";
 import { copiesOn, hostnameOf, inventoryOf, isDown } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { evictedOn, foreignTasksOn } from "./guests.ts";
-import { lackOf, placementBlocker, sourceBlocker, targetBlocker } from "./obstacles.ts";
+import { lackOf, placementBlocker, sourceBlocker, targetBlocker } from "./blockers.ts";
+import { evictedOn, foreignTasksOn } from "./foreign-users.ts";
+import { placementGroupOf } from "./placement-group.ts";
 import { type GroupPlan, isOwnersMove, mustMove, usersToPlace } from "./plan-move.ts";
-import { groupOf } from "./volume-group.ts";
 import { isLive, tasksAtHome } from "./volume-tasks.ts";
 
 /** The count of consecutive failures restarts after this time without a failure. */
@@ -29,7 +29,7 @@ export function advanceTransfer(
     volumes: volumes.map((volume) => undone(volume, reason, nowMs)),
   });
   if (node === undefined) return undoneBy("its target was removed from the swarm");
-  const group = groupOf(view, volumes[0]);
+  const group = placementGroupOf(view, volumes[0]);
   if (!transfer.isRequested && !mustMove(view, group)) return undoneBy("");
   const failure = failureOf(view, volumes, group, node);
   if (failure !== "") return undoneBy(failure);

@@ -11,7 +11,7 @@ import {
 import { ownLabelsOf, trackedVolumesOf } from "../../../../model/volumes/tracking.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { noRepositoryText } from "../repository/no-repository.ts";
-import { isForeignUser, ownUsersOf, withForeignSchedule } from "./guests.ts";
+import { isForeignUser, ownUsersOf, withForeignSchedule } from "./foreign-users.ts";
 import { volumeFor } from "./users.ts";
 
 type Planned = Pick<Service, "id" | "spec">;

@@ -1,7 +1,7 @@
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import type { VolumeUser } from "../../../../gen/skep/VolumeUser.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { directCompanionsOf } from "./companions.ts";
+import { directlyLinkedVolumesOf } from "./linked-volumes.ts";
 import { usersOf } from "./volume-tasks.ts";
 
 /**
@@ -12,7 +12,7 @@ import { usersOf } from "./volume-tasks.ts";
 export function consistencyGroupOf(view: StoreView, volume: Volume): Volume[] {
   const candidates = isUnused(view, volume)
     ? [...view.all("volume")].filter((other) => other.id !== volume.id && isUnused(view, other))
-    : directCompanionsOf(view, volume, "written");
+    : directlyLinkedVolumesOf(view, volume, "written");
   return candidates.filter((other) => returnsWith(volume, other));
 }
 

@@ -11,9 +11,9 @@ import { mountsVolume } from "../../../../model/volumes/giving-up.ts";
 import { namedVolumesOf, taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
 import { currentUsersOf, volumeOfUser } from "../../../../model/volumes/tracking.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { isForeignUser } from "./guests.ts";
+import { isForeignUser } from "./foreign-users.ts";
+import { placementGroupOf, usersToMoveAll } from "./placement-group.ts";
 import { withPlannedConstraints } from "./stranded-users.ts";
-import { groupOf, usersToMoveAll } from "./volume-group.ts";
 
 type NewUser = Pick<Service, "id" | "spec">;
 
@@ -28,7 +28,7 @@ export function canMoveForDeploy(view: StoreView, volume: Volume, service: NewUs
   const mounted = namedVolumesOf(next).flatMap(
     (mount) => volumeOfUser(view, name, mount.name) ?? [],
   );
-  const group = [volume, ...mounted].flatMap((member) => groupOf(view, member));
+  const group = [volume, ...mounted].flatMap((member) => placementGroupOf(view, member));
   const others = usersToMoveAll(view, group).filter((user) => user.service.id !== service.id);
   // A deploy moves only the services of its own stack.
   if (others.some((user) => stackOfSpec(user.service.spec) !== stackOfSpec(service.spec)))

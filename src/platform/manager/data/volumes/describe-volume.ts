@@ -7,9 +7,9 @@ import { choiceOf, homeStateOf } from "../../../../model/volumes/home-state.ts";
 import { faultNote, undecidedNote, whereIs } from "../../../../model/volumes/volume-notes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { reportOf, waitsForJob } from "./advance-transfer.ts";
-import { sizeOf } from "./obstacles.ts";
+import { sizeOf } from "./blockers.ts";
+import { placementGroupOf } from "./placement-group.ts";
 import { mustMove } from "./plan-move.ts";
-import { groupOf } from "./volume-group.ts";
 import { usersOf } from "./volume-tasks.ts";
 
 /** The `state` and `note` of a VolumeInfo. */
@@ -40,7 +40,7 @@ export function conditionOf(view: StoreView, volume: Volume): Condition {
   if (state.kind !== "ready") return { state: state.kind, note: faultNote(view, volume, state) };
   const start = `${whereIs(volume)} and must move`;
   if (obstacle !== "") return { state: "blocked", note: `${start}, but ${obstacle}` };
-  const isRetried = failure !== null && mustMove(view, groupOf(view, volume));
+  const isRetried = failure !== null && mustMove(view, placementGroupOf(view, volume));
   const note = isRetried ? `${start}, which is tried again after: ${failure.reason}` : "";
   return { state: "ready", note };
 }

@@ -1,10 +1,10 @@
-import { asideOriginIn } from "../../../../api/syntax/kept-volume.ts";
+import { asideOriginIn } from "../../../../api/syntax/managed-volume.ts";
 import { defined } from "../../../../base/defined.ts";
 import type { OtherCopy } from "../../../../gen/skep/OtherCopy.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import type { VolumeCopy } from "../../../../gen/skep/VolumeCopy.ts";
 import type { VolumeInfo } from "../../../../gen/skep/VolumeInfo.ts";
-import { removedServicesByFile } from "../../../../model/kept/records.ts";
+import { removedServicesByFile } from "../../../../model/managed/records.ts";
 import { policyOf } from "../../../../model/mounts/volume-policy.ts";
 import { desiredReplicas } from "../../../../model/service-mode.ts";
 import { toTimestamp } from "../../../../model/time.ts";

@@ -13,7 +13,7 @@ import { currentUsersOf, servicesNeeding } from "../../../../model/volumes/track
 import type { StoreEvent } from "../../../../store/objects.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { backupOrderFor } from "./backup-order.ts";
-import { evictedOn } from "./guests.ts";
+import { evictedOn } from "./foreign-users.ts";
 
 /** Pure: what a node shall do about a volume; undefined if nothing, or if its version takes no orders. */
 export function orderFor(

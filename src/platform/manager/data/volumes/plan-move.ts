@@ -12,8 +12,6 @@ import { homeStateOf } from "../../../../model/volumes/home-state.ts";
 import { volumeNamed } from "../../../../model/volumes/task-volumes.ts";
 import { batchActionsMax } from "../../../../store/store.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { canMoveForDeploy } from "./deploy-moves.ts";
-import { isOwnerAway } from "./guests.ts";
 import {
   lackOf,
   placementBlocker,
@@ -21,11 +19,13 @@ import {
   sourceBlocker,
   spaceBlocker,
   targetBlocker,
-} from "./obstacles.ts";
+} from "./blockers.ts";
+import { canMoveForDeploy } from "./deploy-moves.ts";
+import { isOwnerAway } from "./foreign-users.ts";
 import { ownerOf } from "./owner.ts";
+import { foreignVolumesOf, placementGroupOf, usersToMoveAll } from "./placement-group.ts";
 import { type TransferContext, withTransfer } from "./start-transfer.ts";
 import { withPlannedConstraints } from "./stranded-users.ts";
-import { foreignVolumesOf, groupOf, usersToMoveAll } from "./volume-group.ts";
 import { isLive, isPlaced, tasksOf, type User } from "./volume-tasks.ts";
 
 /** What the leader does about the volumes of one group. */
@@ -79,8 +79,8 @@ export function planMove(
 }
 
 /** Pure: why a drain of its node could not move the volume; "" if it could, or if only the drain can tell. */
-export function drainObstacle(view: StoreView, volume: Volume): string {
-  const group = groupOf(view, volume);
+export function drainBlocker(view: StoreView, volume: Volume): string {
+  const group = placementGroupOf(view, volume);
   const isAtRest = group.every((member) => member.transfer === null && isSettled(view, member));
   if (!isAtRest || foreignVolumesOf(view, group).length > 0) return "";
   const blockers: string[] = [];
@@ -199,7 +199,8 @@ function ownerBlocker(view: StoreView, group: readonly Volume[], target: Node): 
 
 function isLeaving(view: StoreView, volume: Volume): boolean {
   return (
-    volume.transfer !== null || (volume.obstacle === "" && mustMove(view, groupOf(view, volume)))
+    volume.transfer !== null ||
+    (volume.obstacle === "" && mustMove(view, placementGroupOf(view, volume)))
   );
 }
 

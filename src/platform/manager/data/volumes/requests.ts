@@ -9,13 +9,13 @@ import { isOlder } from "../../../../model/volumes/generation.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { undone } from "./advance-transfer.ts";
 import { consistencyGroupOf, isUnused } from "./consistency-group.ts";
-import { isOwnerAway } from "./guests.ts";
+import { isOwnerAway } from "./foreign-users.ts";
 import { isHome } from "./list-volumes.ts";
 import { ownerOf } from "./owner.ts";
+import { placementGroupOf } from "./placement-group.ts";
 import { moveBlocker, moved } from "./plan-move.ts";
 import { chooseCopy, copiesOfRef } from "./remove-volumes.ts";
 import { checkIdle, startTransfer, type TransferContext } from "./start-transfer.ts";
-import { groupOf } from "./volume-group.ts";
 import { putVolume } from "./volume-reconciler.ts";
 
 // What users ask for. Each function throws NOT_FOUND, INVALID_ARGUMENT or FAILED_PRECONDITION before it changes anything.
@@ -31,7 +31,7 @@ export function requestMove(
 ): TransferResponse {
   const volume = recordOf(tx, ref);
   // The volumes of its foreign users follow by themselves.
-  const group = groupOf(tx, volume).filter(
+  const group = placementGroupOf(tx, volume).filter(
     (member) => !isOwnerAway(tx, volume) || ownerOf(tx, member) === ownerOf(tx, volume),
   );
   const { transfer } = volume;

@@ -19,7 +19,7 @@ import {
 } from "../../../../model/volumes/home-state.ts";
 import { volumeNamed } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { labelsOf } from "./guests.ts";
+import { labelsOf } from "./foreign-users.ts";
 import { withOwner } from "./owner.ts";
 import { isLive, tasksAtHome, tasksOf, usersOf } from "./volume-tasks.ts";
 

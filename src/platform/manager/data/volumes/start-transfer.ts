@@ -6,10 +6,10 @@ import { toTimestamp } from "../../../../model/time.ts";
 import { hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
-import { isOwnerAway } from "./guests.ts";
-import { lackOf, placementBlocker, targetBlocker } from "./obstacles.ts";
+import { lackOf, placementBlocker, targetBlocker } from "./blockers.ts";
+import { isOwnerAway } from "./foreign-users.ts";
+import { placementGroupOf, usersToMove, usersToMoveAll } from "./placement-group.ts";
 import { areStranded, capacityBlocker } from "./stranded-users.ts";
-import { groupOf, usersToMove, usersToMoveAll } from "./volume-group.ts";
 
 /** Time and new ids for a decision. */
 export interface TransferContext {
@@ -89,7 +89,7 @@ function usersBlocker(view: StoreView, volume: Volume, node: Node): string {
   const users = isOwnerAway(view, volume) ? [] : usersToMove(view, volume);
   const blocker = placementBlocker(view, users, node);
   if (blocker === "" || !isDown(view.get("node", volume.home?.nodeId ?? ""))) return blocker;
-  const group = usersToMoveAll(view, groupOf(view, volume));
+  const group = usersToMoveAll(view, placementGroupOf(view, volume));
   return areStranded(view, group) ? capacityBlocker(view, users, node) : blocker;
 }
 

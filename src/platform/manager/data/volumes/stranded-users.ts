@@ -1,9 +1,9 @@
 import type { Node } from "../../../../gen/skep/Node.ts";
 import { matchesConstraints, parseConstraint } from "../../../../model/constraint.ts";
 import { excludes, pathLimitOf } from "../../../../model/host-paths/path-limit.ts";
-import { goalOf } from "../../../../model/volumes/giving-up.ts";
+import { plannedSpecOf } from "../../../../model/volumes/giving-up.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { placementBlocker } from "./obstacles.ts";
+import { placementBlocker } from "./blockers.ts";
 import type { User } from "./volume-tasks.ts";
 
 // The users of a volume are stranded if no available node can run them all, as after the loss of the only node that
@@ -24,7 +24,10 @@ export function capacityBlocker(view: StoreView, users: readonly User[], node: N
 
 /** Pure: the user with the constraints that it will have once the release that is under way has ended. */
 export function withPlannedConstraints(view: StoreView, user: User): User {
-  return withConstraints(user, goalOf(view, user.service)?.task?.placement?.constraints ?? []);
+  return withConstraints(
+    user,
+    plannedSpecOf(view, user.service)?.task?.placement?.constraints ?? [],
+  );
 }
 
 /** Pure: the user's constraints that the node does not meet. */

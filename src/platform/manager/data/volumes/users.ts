@@ -27,7 +27,7 @@ import {
 import { completeObject } from "../../../../store/object-codecs.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { canMoveForDeploy } from "./deploy-moves.ts";
-import { originalOf } from "./empty-twin.ts";
+import { originalOf } from "./empty-duplicate.ts";
 import { isLive, isPlaced } from "./volume-tasks.ts";
 
 /** The maximum number of former users in a record. The oldest is dropped first. */

@@ -1,24 +1,24 @@
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { isFeatureAvailable } from "../../../../model/features/availability.ts";
-import { isOfCompose } from "../../../../model/mounts/kept-paths.ts";
+import { isOfCompose } from "../../../../model/mounts/managed-paths.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
 import { mayHaveStorage, namedVolumesOf } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreEvent } from "../../../../store/objects.ts";
 import type { Decision, Reconciler } from "../../../../store/reconcile-loop.ts";
 import { batchActionsMax } from "../../../../store/store.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
-import { planKept } from "../kept/plan-kept.ts";
-import { planRecords } from "../kept/plan-records.ts";
+import { planManagedVolumes } from "../managed/plan-managed.ts";
+import { planRecords } from "../managed/plan-records.ts";
 import { advanceTransfer } from "./advance-transfer.ts";
 import { assertUnaskedChange } from "./invariants.ts";
 import { withOwner } from "./owner.ts";
+import { placementGroupOf } from "./placement-group.ts";
 import { type GroupPlan, planMove } from "./plan-move.ts";
 import { planPathHomes } from "./plan-path-homes.ts";
 import { settleVolume } from "./settle-volume.ts";
 import type { TransferContext } from "./start-transfer.ts";
 import { isChanged, planUsers } from "./users.ts";
-import { groupOf } from "./volume-group.ts";
 import { straysOf } from "./volume-tasks.ts";
 
 const everything = "all/";
@@ -50,7 +50,7 @@ function reconcileService(view: StoreView, name: string): Decision["changes"] {
   const service = view.byName("service", name);
   const withHomes = service && planPathHomes(view, service);
   if (withHomes && withHomes !== service) return [(tx) => tx.update("service", withHomes)];
-  const { services, tasks } = planKept(view, service);
+  const { services, tasks } = planManagedVolumes(view, service);
   // These writes cause events, after which the users are planned with the right volumes.
   if (services.length + tasks.length > 0) {
     return [
@@ -99,7 +99,7 @@ function planGroup(view: StoreView, volume: Volume, context: TransferContext): G
     return advanceTransfer(view, [volume, ...others], transfer, context.nowMs);
   }
   if (volume.home === null) return { volumes: [{ ...volume, obstacle: "" }] };
-  const group = groupOf(view, volume);
+  const group = placementGroupOf(view, volume);
   return group.some((member) => member.transfer !== null)
     ? { volumes: [] }
     : planMove(view, group, context);

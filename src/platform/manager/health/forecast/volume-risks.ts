@@ -10,8 +10,8 @@ import { timestampMs } from "../../../../model/time.ts";
 import { hostnameOf, inventoryOf } from "../../../../model/volumes/copies.ts";
 import { namedVolumesOf } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { backupObstacle } from "../../data/backups/backup-obstacle.ts";
-import { drainObstacle } from "../../data/volumes/plan-move.ts";
+import { backupBlocker } from "../../data/backups/backup-blocker.ts";
+import { drainBlocker } from "../../data/volumes/plan-move.ts";
 
 /** Pure: the volumes whose home is the node, and those with data that the cluster does not keep. */
 export function* volumeRisks(
@@ -33,7 +33,7 @@ export function* volumeRisks(
       text: `volume ${volume.id} is lost, and ${backup}`,
       remedy: volumeRemedy(view, volume),
     };
-    const obstacle = triesMoves ? drainObstacle(view, volume) : "";
+    const obstacle = triesMoves ? drainBlocker(view, volume) : "";
     volumes.push({ risk, volume: volume.id, backedUpAt, obstacle });
     yield;
   }
@@ -54,8 +54,8 @@ export function volumeRemedy(view: StoreView, volume: Volume): string {
   const backUp = `"skep volume backup ${volume.id}"`;
   if (!view.cluster()?.repository)
     return `run "skep swarm repository set LOCATION --password-secret SECRET", then ${backUp}`;
-  const obstacle = backupObstacle(view, volume);
-  if (obstacle?.passes === false) return `${obstacle.reason}; then run ${backUp}`;
+  const obstacle = backupBlocker(view, volume);
+  if (obstacle?.isTransient === false) return `${obstacle.reason}; then run ${backUp}`;
   if (!hasBackupSchedule(volume.labels))
     return `run ${backUp}, and give the volume a schedule, such as the label skep.backup=@daily`;
   if (!lastBackupOf(view, volume) || volume.backups?.error) return `run ${backUp}`;

@@ -7,7 +7,7 @@ import { timestampMs } from "../../../../model/time.ts";
 import { isDown } from "../../../../model/volumes/copies.ts";
 import { volumeSubject } from "../../../../model/volumes/owner.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { backupObstacle } from "../../data/backups/backup-obstacle.ts";
+import { backupBlocker } from "../../data/backups/backup-blocker.ts";
 import { dueMsOf } from "../../data/backups/plan-backup.ts";
 import { problemOf, theSwarm } from "./problem.ts";
 
@@ -73,8 +73,8 @@ function backupFault(view: StoreView, volume: Volume, nowMs: number): string | u
   if (backups?.error) return `has failed: ${backups.error}`;
   // A node that is down is a problem of its own, and may be back in time.
   const obstacle =
-    home && isDown(view.get("node", home.nodeId)) ? undefined : backupObstacle(view, volume);
-  if (obstacle?.passes === false) return `cannot be made: ${obstacle.reason}`;
+    home && isDown(view.get("node", home.nodeId)) ? undefined : backupBlocker(view, volume);
+  if (obstacle?.isTransient === false) return `cannot be made: ${obstacle.reason}`;
   if (backups?.missing && home)
     return "is missing from the repository or may be damaged, and is being made again";
   const since = (ms: number): string => elapsedInWords(nowMs - ms).toLowerCase();

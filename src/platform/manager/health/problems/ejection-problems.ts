@@ -1,7 +1,7 @@
 import { groupBy } from "../../../../base/lists.ts";
 import type { EjectionReason } from "../../../../gen/skep/EjectionReason.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
-import { slotNameOf } from "../../../../model/kept/hostnames.ts";
+import { slotNameOf } from "../../../../model/managed/hostnames.ts";
 import { listed } from "../../../../model/networks/clear-traffic.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { currentEjections } from "../../traffic/ejections.ts";

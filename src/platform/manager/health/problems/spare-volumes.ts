@@ -1,7 +1,7 @@
-import { keptPathIn } from "../../../../api/syntax/kept-volume.ts";
+import { managedPathIn } from "../../../../api/syntax/managed-volume.ts";
 import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
-import { wantedNameOf } from "../../../../model/mounts/kept-paths.ts";
+import { wantedNameOf } from "../../../../model/mounts/managed-paths.ts";
 import { hostnameOf, inventoryOf } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { problemOf } from "./problem.ts";
@@ -10,7 +10,7 @@ import { problemOf } from "./problem.ts";
 export function spareVolumeProblems(view: StoreView): Problem[] {
   return [...view.all("node")].flatMap((node) =>
     (inventoryOf(node)?.copies ?? []).flatMap(({ name, labels }) => {
-      const path = keptPathIn(labels);
+      const path = managedPathIn(labels);
       const wanted = path && wantedNameOf(name);
       if (!wanted || view.volumesNamed(name).some(({ users }) => users.length > 0)) return [];
       const subject = { object: "volume", objectId: name, name, stack: labels[stackLabel] ?? "" };

@@ -7,6 +7,7 @@ import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { volumesOfTask } from "../../../../model/volumes/tracking.ts";
 import { isUp } from "../../../../scheduler/filters/ready.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { placementGroupOf, usersToMoveAll } from "../../data/volumes/placement-group.ts";
 import {
   areStranded,
   byUnmetConstraints,
@@ -14,7 +15,6 @@ import {
   unmetConstraints,
   withPlannedConstraints,
 } from "../../data/volumes/stranded-users.ts";
-import { groupOf, usersToMoveAll } from "../../data/volumes/volume-group.ts";
 import { isLive, isPlaced, usersOf } from "../../data/volumes/volume-tasks.ts";
 import { problemOf, serviceSubject } from "./problem.ts";
 
@@ -36,7 +36,7 @@ export function strandedServiceProblems(view: StoreView, service: Service): Prob
 
 // All services of a placement group choose the same node, so that their commands work together.
 function constraintsToRemove(view: StoreView, service: Service, volume: Volume): string[] {
-  const group = groupOf(view, volume);
+  const group = placementGroupOf(view, volume);
   const users = usersToMoveAll(view, group).map((user) => withPlannedConstraints(view, user));
   const user = usersOf(view, volume).find((candidate) => candidate.service.id === service.id);
   if (user === undefined) return [];

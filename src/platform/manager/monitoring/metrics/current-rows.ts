@@ -2,7 +2,7 @@ import type { GetMetricsResponse } from "../../../../gen/skep/GetMetricsResponse
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { Task } from "../../../../gen/skep/Task.ts";
 import type { TaskMetrics } from "../../../../gen/skep/TaskMetrics.ts";
-import { slotNameOf } from "../../../../model/kept/hostnames.ts";
+import { slotNameOf } from "../../../../model/managed/hostnames.ts";
 import { strainsOf } from "../../../../model/pressure.ts";
 import type { ClusterMetrics } from "./cluster-metrics.ts";
 import type { Scope, Totals } from "./tally.ts";

@@ -6,7 +6,7 @@ import type { Service } from "../../../../gen/skep/Service.ts";
 import type { Task } from "../../../../gen/skep/Task.ts";
 import type { Traffic } from "../../../../gen/skep/Traffic.ts";
 import type { Usage } from "../../../../gen/skep/Usage.ts";
-import { slotNameOf } from "../../../../model/kept/hostnames.ts";
+import { slotNameOf } from "../../../../model/managed/hostnames.ts";
 import { killsOf, memoryLimitOf } from "../../../../model/memory-kills.ts";
 import { isRouted } from "../../../../model/routes/service-routes.ts";
 import { addUsage, usageAt } from "../../../../model/usage.ts";

@@ -8,7 +8,7 @@ import { mayStillRun } from "../../../../model/may-still-run.ts";
 import { releasesOf, stackOfSpec } from "../../../../model/releases.ts";
 import { timestampMs } from "../../../../model/time.ts";
 import { isDown } from "../../../../model/volumes/copies.ts";
-import { stackOfTask } from "../../../../model/volumes/guest-task.ts";
+import { stackOfTask } from "../../../../model/volumes/foreign-task.ts";
 import { currentUsersOf } from "../../../../model/volumes/tracking.ts";
 import type { Reconciler } from "../../../../store/reconcile-loop.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";

@@ -5,7 +5,7 @@ import type { ReleaseInputs } from "../../../../gen/skep/ReleaseInputs.ts";
 import type { Task } from "../../../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../../../gen/skep/TaskStatus.ts";
 import { releasesOf } from "../../../../model/releases.ts";
-import { stackOfTask } from "../../../../model/volumes/guest-task.ts";
+import { stackOfTask } from "../../../../model/volumes/foreign-task.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { importedValues, storedImports, storedValues } from "./stored.ts";
 

@@ -5,7 +5,7 @@ import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
 import { isOlder } from "../../../../model/volumes/generation.ts";
 import type { Copy } from "../../../../worker/volumes/copies/copy.ts";
 import { writeGeneration } from "../../../../worker/volumes/copies/generation-file.ts";
-import type { CopyFacts } from "./next-copy-step.ts";
+import type { CopyInfo } from "./next-copy-step.ts";
 import type { OrderFollowerDeps } from "./order-follower.ts";
 
 /** Each round is a write to Raft, so the pause grows by a step while data keeps changing. */
@@ -19,7 +19,7 @@ export interface GenerationsDeps extends OrderFollowerDeps {
 }
 
 /** Pure: whether the copy is a home whose present generation the leader has recorded. So an older one never catches up. */
-export function mayAdvance(orders: readonly VolumeOrder[] | undefined, copy: CopyFacts): boolean {
+export function mayAdvance(orders: readonly VolumeOrder[] | undefined, copy: CopyInfo): boolean {
   if (copy.state !== "COPY_ACTIVE" || copy.generation === undefined) return false;
   return (orders ?? []).some(
     ({ home }) => home?.copyId === copy.id && home.generation === copy.generation,
@@ -27,7 +27,7 @@ export function mayAdvance(orders: readonly VolumeOrder[] | undefined, copy: Cop
 }
 
 /** Pure: whether the order knows a later generation of the copy. */
-export function isOutdatedBy({ home }: VolumeOrder, copy: CopyFacts | undefined): boolean {
+export function isOutdatedBy({ home }: VolumeOrder, copy: CopyInfo | undefined): boolean {
   return copy !== undefined && home?.copyId === copy.id && isOlder(copy, home);
 }
 

@@ -2,9 +2,9 @@ import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
 import { type Copy, isUnderName } from "../../../../worker/volumes/copies/copy.ts";
 
 /** What decisions need to know of a copy. */
-export type CopyFacts = Pick<Copy, "id" | "state" | "isSealed" | "generation">;
+export type CopyInfo = Pick<Copy, "id" | "state" | "isSealed" | "generation">;
 
-export interface CopyStep<C extends CopyFacts> {
+export interface CopyStep<C extends CopyInfo> {
   readonly kind: "seal" | "unseal" | "set aside" | "activate" | "discard";
   readonly copy: C;
 }
@@ -13,7 +13,7 @@ export interface CopyStep<C extends CopyFacts> {
  * Pure: the next step for the copies of one name, given all complete orders with that name. A busy copy is neither moved
  * nor deleted. A home is never set aside or deleted, whatever else the orders say.
  */
-export function nextCopyStep<C extends CopyFacts>(
+export function nextCopyStep<C extends CopyInfo>(
   orders: readonly VolumeOrder[],
   copies: readonly C[],
   isBusy: (copy: C) => boolean,
@@ -66,7 +66,7 @@ function isDiscarded(orders: readonly VolumeOrder[], id: string): boolean {
   return orders.some(({ discardCopyIds }) => discardCopyIds.includes(id)) && !isHome(orders, id);
 }
 
-function isAbandoned(orders: readonly VolumeOrder[], { id, state }: CopyFacts): boolean {
+function isAbandoned(orders: readonly VolumeOrder[], { id, state }: CopyInfo): boolean {
   const isReceived = orders.some(({ receive }) => receive?.copyId === id);
   return state === "COPY_INCOMING" && !isReceived && !isHome(orders, id);
 }

@@ -8,8 +8,8 @@ import type { TaskImages } from "../../images/task-images.ts";
 import { repeatLivePass } from "../rsync/live-passes.ts";
 import { runPass } from "../rsync/pass.ts";
 import type { Filling } from "./filling.ts";
-import { retryWithinStage } from "./patiently.ts";
 import { describeRemote, remoteSender, sourceOf } from "./remote-sender.ts";
+import { retryWithinStage } from "./stage-retries.ts";
 
 /** The pause between passes while the move waits for another volume or for a job. */
 const passIntervalMs = 15_000;

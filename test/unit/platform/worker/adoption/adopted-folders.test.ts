@@ -1,5 +1,5 @@
 import { composeServiceLabel } from "../../../../../src/api/syntax/compose-labels.ts";
-import { keptVolumeName } from "../../../../../src/api/syntax/kept-volume.ts";
+import { managedVolumeName } from "../../../../../src/api/syntax/managed-volume.ts";
 import { fileLabel, folderLabel } from "../../../../../src/api/syntax/project-files/marks.ts";
 import { suffixOfPath } from "../../../../../src/api/syntax/project-files/path-names.ts";
 import { stackLabel } from "../../../../../src/api/syntax/stack-label.ts";
@@ -125,7 +125,7 @@ table(
     ],
     "names an anonymous volume after its path": [
       withVolume("a".repeat(64)),
-      [keptVolumeName("shop", "db", "/data")],
+      [managedVolumeName("shop", "db", "/data")],
     ],
     "renames no named volume": [withVolume("rows"), []],
     "takes no volume of another project": [

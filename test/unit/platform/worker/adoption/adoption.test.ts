@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { keptVolumeName } from "../../../../../src/api/syntax/kept-volume.ts";
+import { managedVolumeName } from "../../../../../src/api/syntax/managed-volume.ts";
 import type { DockerContainer } from "../../../../../src/platform/worker/adoption/docker-engine.ts";
 import { isWritten, uncopiedData } from "../../../../../src/platform/worker/adoption/project.ts";
 import {
@@ -56,7 +56,7 @@ describe("data without a name", () => {
     labels: {},
     adoption: { project: "shop", source: data, isFinished: false },
   };
-  const kept = keptVolumeName("shop", "db", "/data");
+  const kept = managedVolumeName("shop", "db", "/data");
   const cases: [string, DockerContainer[], string, Partial<HostFacts>?][] = [
     ["a folder of the project, with those below it", [bind(`${data}/a`), bind(data)], "shop_data"],
     ["one that is named like a volume", [bind("/srv/shop/db")], "shop_db-[0-9a-f]{6}"],

@@ -2,9 +2,9 @@ import type { VolumeOrder } from "../../../../../src/gen/skep/VolumeOrder.ts";
 import { isOutdatedBy } from "../../../../../src/platform/worker/volumes/orders/generations.ts";
 import { describeCopy } from "../../../../../src/platform/worker/volumes/orders/inventory.ts";
 import {
-  judgeUse,
+  findUseBlocker,
   type VolumeUse,
-} from "../../../../../src/platform/worker/volumes/orders/judge-use.ts";
+} from "../../../../../src/platform/worker/volumes/orders/use-blocker.ts";
 import { partOf, table } from "../../../../support/tables.ts";
 
 const order = partOf<VolumeOrder>({ home: { copyId: "a", generation: 5, neededBy: [] } });
@@ -12,7 +12,7 @@ type Found = VolumeUse["copy"];
 
 table(
   "a task whose valid copy is not on the node",
-  (copy: Found) => judgeUse({ name: "data", service: "db", orders: [order], copy })?.reason,
+  (copy: Found) => findUseBlocker({ name: "data", service: "db", orders: [order], copy })?.reason,
   {
     "gets no empty volume": [undefined, /is missing/],
     "gets no other copy": [partOf<Found>({ id: "b" }), /is not the volume that has this name/],

@@ -6,7 +6,7 @@ import { orderedGroups } from "../../../../../src/platform/worker/volumes/backup
 import { mayAdvance } from "../../../../../src/platform/worker/volumes/orders/generations.ts";
 import { describeCopy } from "../../../../../src/platform/worker/volumes/orders/inventory.ts";
 import {
-  type CopyFacts,
+  type CopyInfo,
   nextCopyStep,
 } from "../../../../../src/platform/worker/volumes/orders/next-copy-step.ts";
 import {
@@ -38,10 +38,10 @@ table(
 
 table(
   "a copy",
-  ([state, order, isBusy = false]: [CopyFacts["state"], Parts<VolumeOrder>, boolean?]) =>
+  ([state, order, isBusy = false]: [CopyInfo["state"], Parts<VolumeOrder>, boolean?]) =>
     nextCopyStep(
       ordered(order),
-      [partOf<CopyFacts>({ id: "c", state, isSealed: false })],
+      [partOf<CopyInfo>({ id: "c", state, isSealed: false })],
       () => isBusy,
     )?.kind,
   {
@@ -78,10 +78,10 @@ const first = { generation: 1 };
 
 table(
   "a generation may advance",
-  ([home, copy]: [Parts<HomeOrder>, Parts<CopyFacts>]) =>
+  ([home, copy]: [Parts<HomeOrder>, Parts<CopyInfo>]) =>
     mayAdvance(
       ordered({ home: { copyId: "c", ...home } }),
-      partOf<CopyFacts>({ id: "c", state: "COPY_ACTIVE", ...copy }),
+      partOf<CopyInfo>({ id: "c", state: "COPY_ACTIVE", ...copy }),
     ),
   {
     "once the leader has recorded it": [[first, first], true],

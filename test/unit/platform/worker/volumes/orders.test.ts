@@ -4,26 +4,26 @@ import {
   describeCopy,
   nextFreeBytes,
 } from "../../../../../src/platform/worker/volumes/orders/inventory.ts";
-import { judgeUse } from "../../../../../src/platform/worker/volumes/orders/judge-use.ts";
 import {
-  type CopyFacts,
+  type CopyInfo,
   nextCopyStep,
 } from "../../../../../src/platform/worker/volumes/orders/next-copy-step.ts";
+import { findUseBlocker } from "../../../../../src/platform/worker/volumes/orders/use-blocker.ts";
 import { nextSize, pauseAfter } from "../../../../../src/worker/volumes/copies/copy-sizes.ts";
 import { anOrder } from "../../../../support/volumes/volume-node.ts";
 
-const active: CopyFacts = { id: "a", state: "COPY_ACTIVE", isSealed: false };
-const sealed: CopyFacts = { ...active, isSealed: true };
-const external: CopyFacts = { ...active, state: "COPY_EXTERNAL" };
-const aside: CopyFacts = { id: "b", state: "COPY_ASIDE", isSealed: false };
-const incoming: CopyFacts = { ...aside, state: "COPY_INCOMING" };
+const active: CopyInfo = { id: "a", state: "COPY_ACTIVE", isSealed: false };
+const sealed: CopyInfo = { ...active, isSealed: true };
+const external: CopyInfo = { ...active, state: "COPY_EXTERNAL" };
+const aside: CopyInfo = { id: "b", state: "COPY_ASIDE", isSealed: false };
+const incoming: CopyInfo = { ...aside, state: "COPY_INCOMING" };
 const homeA = { home: { copyId: "a" } };
 const activateB = { home: { copyId: "b", activate: true } };
 const finalA = { ...homeA, send: { copyId: "a", stage: "STAGE_FINAL" } } as const;
 const asideA = { setAsideCopyIds: ["a"] };
 
 describe("nextCopyStep", () => {
-  type Row = [name: string, VolumeOrderInput[], CopyFacts[], busy: string, want: string];
+  type Row = [name: string, VolumeOrderInput[], CopyInfo[], busy: string, want: string];
   const rows: Row[] = [
     ["keeps complete copies without orders", [], [active, aside], "", ""],
     ["does not seal in the first stage", [{ send: { copyId: "a" } }], [active], "", ""],
@@ -51,9 +51,9 @@ describe("nextCopyStep", () => {
   }
 });
 
-describe("judgeUse", () => {
+describe("findUseBlocker", () => {
   const ownB = { home: { copyId: "b", neededBy: ["db"] } };
-  type Row = [name: string, VolumeOrderInput[] | undefined, CopyFacts | undefined, want: string];
+  type Row = [name: string, VolumeOrderInput[] | undefined, CopyInfo | undefined, want: string];
   const rows: Row[] = [
     ["before the orders", undefined, active, "wait"],
     ["a device before the orders", undefined, external, "go"],
@@ -69,7 +69,12 @@ describe("judgeUse", () => {
   ];
   for (const [name, orders, copy, want] of rows) {
     it(`${name}: ${want}`, () => {
-      const said = judgeUse({ name: "data", service: "db", orders: orders?.map(anOrder), copy });
+      const said = findUseBlocker({
+        name: "data",
+        service: "db",
+        orders: orders?.map(anOrder),
+        copy,
+      });
       assert.equal(said === undefined ? "go" : said.isTransient ? "wait" : "refuse", want);
     });
   }

@@ -1,4 +1,4 @@
-import type { Share } from "../../../../../base/restic/upkeep.ts";
+import type { Share } from "../../../../../base/restic/maintenance.ts";
 import type { CheckOrder } from "../../../../../gen/skep/CheckOrder.ts";
 import type { RepositoryStatus } from "../../../../../gen/skep/RepositoryStatus.ts";
 import { timestampMs } from "../../../../../model/time.ts";

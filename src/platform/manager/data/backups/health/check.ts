@@ -9,9 +9,9 @@ import { isReceipt, tagOf } from "../../../../../model/backups/snapshot-tags.ts"
 import { toTimestamp } from "../../../../../model/time.ts";
 import type { StoreView } from "../../../../../store/store-view.ts";
 import { clusterTag } from "../../repository/cluster-snapshots.ts";
-import { backupObstacle } from "../backup-obstacle.ts";
+import { backupBlocker } from "../backup-blocker.ts";
 import type { CheckPlan } from "./check-schedule.ts";
-import { savedAgain } from "./compare.ts";
+import { withBackupDue } from "./compare.ts";
 import {
   commit,
   type HealthJob,
@@ -50,7 +50,7 @@ async function findDamage(
   { shares }: CheckPlan,
 ): Promise<Findings | undefined> {
   for (const share of shares) {
-    const check = () => restic.upkeep.check(access, share, { signal });
+    const check = () => restic.maintenance.check(access, share, { signal });
     const first = await check();
     // A prune at the same time makes files look lost, but never changed.
     const found = first?.packs.length === 0 ? await check() : first;
@@ -77,12 +77,14 @@ async function repair(
   const damage = { text: first.text, isNew: false, files: [], snapshots: [], snapshotCount: 0 };
   if (isNew) await commit(job, (tx) => writeStatus(tx, { damage: { ...damage, isNew } }));
   log.error({ err: first.text }, "the repository for backups is damaged");
-  await restic.upkeep.rebuildIndex(access, call);
+  await restic.maintenance.rebuildIndex(access, call);
   const isRead = !isNew || (shares.includes("all") && !first.hasWrongIndex);
-  const found = isRead ? first : await restic.upkeep.check(access, "all", call);
+  const found = isRead ? first : await restic.maintenance.check(access, "all", call);
   if (found === undefined) return null;
-  const changed = await restic.upkeep.filesOf(access, found, call);
-  const files = order?.repairs ? await restic.upkeep.dropFiles(access, changed, call) : changed;
+  const changed = await restic.maintenance.filesOf(access, found, call);
+  const files = order?.repairs
+    ? await restic.maintenance.dropFiles(access, changed, call)
+    : changed;
   // New backups store the lost data again if the volumes still have it, which also repairs older backups.
   if (first.hasWrongIndex || (isNew && files.length === 0)) await saveAllAgain(job);
   if (files.length > 0) return { ...damage, text: found.text, files };
@@ -95,7 +97,7 @@ async function repair(
   );
   if (removed.length > 0) await commit(job, saveSwarmAgain);
   const rest = incomplete.filter((snapshot) => !removed.includes(snapshot));
-  if (rest.length === 0 && !(await restic.upkeep.check(access, "none", call))) return null;
+  if (rest.length === 0 && !(await restic.maintenance.check(access, "none", call))) return null;
   const snapshots = rest
     .slice(-listedMax)
     .map((snapshot) => describeSnapshot(snapshot, access.host));
@@ -105,7 +107,9 @@ async function repair(
 async function saveAllAgain(job: HealthJob): Promise<void> {
   const { store, clock, signal } = job;
   await commit(job, (tx) => {
-    writeBackups(tx, (backups) => (backups.result || backups.run ? savedAgain(backups) : backups));
+    writeBackups(tx, (backups) =>
+      backups.result || backups.run ? withBackupDue(backups) : backups,
+    );
     saveSwarmAgain(tx);
   });
   const untilMs = clock.monotonic() + savingMsMax;
@@ -119,14 +123,14 @@ function isSaving(view: StoreView): boolean {
     return true;
   return [...view.all("volume")].some(
     (volume) =>
-      volume.backups?.missing && volume.backups.failures === 0 && !backupObstacle(view, volume),
+      volume.backups?.missing && volume.backups.failures === 0 && !backupBlocker(view, volume),
   );
 }
 
 async function findIncomplete({ restic, access, signal }: HealthJob): Promise<Snapshot[]> {
   const all = await restic.snapshots(access, [], { signal });
   const ids = new Set(
-    await restic.upkeep.incomplete(
+    await restic.maintenance.incomplete(
       access,
       all.map(({ id }) => id),
       { signal },

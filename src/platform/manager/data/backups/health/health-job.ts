@@ -11,7 +11,7 @@ import type { StoreView, Transaction } from "../../../../../store/store-view.ts"
 
 export interface HealthDeps {
   readonly store: Store;
-  readonly restic: Pick<Restic, "snapshots" | "forget" | "upkeep">;
+  readonly restic: Pick<Restic, "snapshots" | "forget" | "maintenance">;
   readonly clock: Clock;
   readonly log: Logger;
 }

@@ -7,8 +7,8 @@ import { backgroundAccess } from "../../repository/access.ts";
 import { checkRepository } from "./check.ts";
 import { nextCheck } from "./check-schedule.ts";
 import { type HealthDeps, type HealthJob, statusOf } from "./health-job.ts";
-import { Survey } from "./survey.ts";
-import { surveyPauseMs } from "./survey-schedule.ts";
+import { RepositoryScan } from "./scan.ts";
+import { scanPauseMs } from "./scan-schedule.ts";
 
 export interface HealthLoopDeps extends HealthDeps {
   readonly nodeId: string;
@@ -25,7 +25,7 @@ export class HealthLoop {
   readonly #deps: HealthLoopDeps;
   readonly #stop = new AbortController();
   readonly #done: Promise<unknown>;
-  readonly #scan = new Survey();
+  readonly #scan = new RepositoryScan();
   #lastScanTrigger = "";
 
   constructor(deps: HealthLoopDeps) {
@@ -46,7 +46,7 @@ export class HealthLoop {
     const { id, requests, status } = view.cluster()?.repository ?? {};
     // A user who sets or checks the repository does not wait for the next scan.
     const trigger = `${id} ${requests} ${Boolean(status?.checkOrder)}`;
-    if (trigger === this.#lastScanTrigger && idleMs < surveyPauseMs(view, this.#scan.hasFailed))
+    if (trigger === this.#lastScanTrigger && idleMs < scanPauseMs(view, this.#scan.hasFailed))
       return undefined;
     this.#lastScanTrigger = trigger;
     return (job) => this.#scan.run(job);

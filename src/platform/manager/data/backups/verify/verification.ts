@@ -7,7 +7,7 @@ import { features, hasFeature } from "../../../../../model/features/features.ts"
 import { toTimestamp } from "../../../../../model/time.ts";
 import { inventoryOf } from "../../../../../model/volumes/copies.ts";
 import type { StoreView, Transaction } from "../../../../../store/store-view.ts";
-import { backupObstacle } from "../backup-obstacle.ts";
+import { backupBlocker } from "../backup-blocker.ts";
 import { trackedVolume } from "../backup-requests.ts";
 import { noBackups } from "../plan-backup.ts";
 
@@ -56,7 +56,7 @@ export function endedVerify(view: StoreView, volume: Volume, nowMs: number): Vol
 }
 
 function verifyBlocker(view: StoreView, volume: Volume, { nodeId }: VerifyRun): string {
-  const blocker = backupObstacle(view, volume);
+  const blocker = backupBlocker(view, volume);
   if (blocker !== undefined) return blocker.reason;
   if (volume.home?.nodeId !== nodeId) return "it has moved to another node: try again";
   return hasFeature(view.get("node", nodeId)?.description ?? null, "restores")

@@ -3,14 +3,14 @@ import { must } from "../../../../../../src/base/assert.ts";
 import { systemClock } from "../../../../../../src/base/clock.ts";
 import { silentLogger } from "../../../../../../src/base/log.ts";
 import { type Reason, resticError } from "../../../../../../src/base/restic/failure.ts";
+import type { Maintenance } from "../../../../../../src/base/restic/maintenance.ts";
 import type { Snapshot } from "../../../../../../src/base/restic/output.ts";
-import type { Upkeep } from "../../../../../../src/base/restic/upkeep.ts";
 import type { RepositoryStatus } from "../../../../../../src/gen/skep/RepositoryStatus.ts";
 import type { VolumeBackupsInput } from "../../../../../../src/gen/skep/VolumeBackups.ts";
 import { dataTags } from "../../../../../../src/model/backups/backup-series.ts";
 import { timestampMs, toTimestamp } from "../../../../../../src/model/time.ts";
 import { nextCheck } from "../../../../../../src/platform/manager/data/backups/health/check-schedule.ts";
-import { Survey } from "../../../../../../src/platform/manager/data/backups/health/survey.ts";
+import { RepositoryScan } from "../../../../../../src/platform/manager/data/backups/health/scan.ts";
 import { dueMsOf } from "../../../../../../src/platform/manager/data/backups/plan-backup.ts";
 import { repositoryAccess } from "../../../../../../src/platform/manager/data/repository/access.ts";
 import {
@@ -103,7 +103,7 @@ async function afterThreeSurveys({
     };
     return [data, { ...data, id: `r${timeMs}`, tags: [...data.tags, "receipt"] }];
   });
-  const upkeep: Pick<Upkeep, "snapshotIds"> = {
+  const maintenance: Pick<Maintenance, "snapshotIds"> = {
     snapshotIds: () =>
       listing
         ? Promise.reject(resticError(listing, "/r"))
@@ -115,9 +115,9 @@ async function afterThreeSurveys({
       ? Promise.reject(resticError(forgetting, "/r"))
       : Promise.resolve();
   };
-  const restic = { upkeep: upkeep as Upkeep, snapshots: async () => all, forget };
+  const restic = { maintenance: maintenance as Maintenance, snapshots: async () => all, forget };
   const { signal } = new AbortController();
-  const survey = new Survey();
+  const survey = new RepositoryScan();
   for (let round = 0; round < 3; round += 1) {
     await survey.run({
       store,

@@ -15,8 +15,8 @@ import {
   requestBackup,
   requestRestore,
 } from "../../../../../../src/platform/manager/data/backups/backup-requests.ts";
-import { retriedNow } from "../../../../../../src/platform/manager/data/backups/health/compare.ts";
-import { surveyPauseMs } from "../../../../../../src/platform/manager/data/backups/health/survey-schedule.ts";
+import { withoutBackoff } from "../../../../../../src/platform/manager/data/backups/health/compare.ts";
+import { scanPauseMs } from "../../../../../../src/platform/manager/data/backups/health/scan-schedule.ts";
 import { requestVerify } from "../../../../../../src/platform/manager/data/backups/verify/verification.ts";
 import { verifyReconciler } from "../../../../../../src/platform/manager/data/backups/verify/verify-reconciler.ts";
 import { aCluster } from "../../../../../support/fakes/builders.ts";
@@ -152,7 +152,7 @@ const sound = must(aVolume({ backups: {} }).backups, "the backups");
 
 table(
   "a backup that is retried at once",
-  (backups: VolumeBackups) => retriedNow(backups) === backups,
+  (backups: VolumeBackups) => withoutBackoff(backups) === backups,
   {
     "is written after a failure": [{ ...sound, failedAt: toTimestamp(1) }, false],
     "causes no write otherwise": [sound, true],
@@ -166,7 +166,7 @@ const bucket = (status: RepositoryStatusInput = {}) => ({
 table(
   "the minutes between surveys",
   ([given, hasFailed = false]: [State, boolean?]) =>
-    surveyPauseMs(stateWithData(given), hasFailed) / 60_000,
+    scanPauseMs(stateWithData(given), hasFailed) / 60_000,
   {
     "without a repository": [[noRepository], 1],
     "of a folder": [[{}], 1],

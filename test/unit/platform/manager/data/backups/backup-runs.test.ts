@@ -6,11 +6,11 @@ import type { VolumeBackupsInput } from "../../../../../../src/gen/skep/VolumeBa
 import { backupReconciler } from "../../../../../../src/platform/manager/data/backups/backup-reconciler.ts";
 import { planBackup } from "../../../../../../src/platform/manager/data/backups/plan-backup.ts";
 import { planGroup } from "../../../../../../src/platform/manager/data/backups/plan-group.ts";
-import {
-  isResting,
-  markIfUnused,
-} from "../../../../../../src/platform/manager/data/backups/resting.ts";
 import { restoreTarget } from "../../../../../../src/platform/manager/data/backups/restore-target.ts";
+import {
+  isScheduleSuspended,
+  markIfUnused,
+} from "../../../../../../src/platform/manager/data/backups/suspended-schedule.ts";
 import { verifyReconciler } from "../../../../../../src/platform/manager/data/backups/verify/verify-reconciler.ts";
 import { backupOrderFor } from "../../../../../../src/platform/manager/data/volumes/backup-order.ts";
 import { volumeReconciler } from "../../../../../../src/platform/manager/data/volumes/volume-reconciler.ts";
@@ -155,7 +155,8 @@ table(
 
 table(
   "the schedule of an unused volume rests",
-  (failures: number) => isResting(aVolume({ backups: { unusedState: "copy1 0", failures } })),
+  (failures: number) =>
+    isScheduleSuspended(aVolume({ backups: { unusedState: "copy1 0", failures } })),
   {
     "after a backup": [0, true],
     "not after a failure": [1, false],

@@ -4,7 +4,7 @@ import type { VolumeInput } from "../../../../../../src/gen/skep/Volume.ts";
 import { requestRestore } from "../../../../../../src/platform/manager/data/backups/backup-requests.ts";
 import { planGroup } from "../../../../../../src/platform/manager/data/backups/plan-group.ts";
 import { restoreTarget } from "../../../../../../src/platform/manager/data/backups/restore-target.ts";
-import { companionsOf } from "../../../../../../src/platform/manager/data/volumes/companions.ts";
+import { linkedVolumesOf } from "../../../../../../src/platform/manager/data/volumes/linked-volumes.ts";
 import { aHolder } from "../../../../../support/fakes/states.ts";
 import { having, partOf, refused, table } from "../../../../../support/tables.ts";
 import { aMounter, leaderContext, ofShop, usedBy, volumeIn } from "../volumes/mounting-services.ts";
@@ -55,7 +55,7 @@ table("a restore with --alone", restoring(["log"], true), {
 
 const ofGuest = usedBy("blog_db");
 const companions = ofData((tx, data) =>
-  (["mounted", "written"] as const).filter((use) => companionsOf(tx, data, use).length > 0),
+  (["mounted", "written"] as const).filter((use) => linkedVolumesOf(tx, data, use).length > 0),
 );
 
 table("a task's second volume counts as", companions, {

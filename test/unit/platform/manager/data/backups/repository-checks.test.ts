@@ -55,7 +55,7 @@ function beginCheck(cluster: ClusterInput, volume: VolumeInput, snapshots: Parts
           partOf<Snapshot>({ id: "s", timeMs: 0, host: "own", tags: [], paths: [], ...one }),
         ),
       forget: async (_access, ids) => assert.deepEqual(ids, []),
-      upkeep: {
+      maintenance: {
         check: async () => findings,
         rebuildIndex: async () => {},
         filesOf: async () => [],

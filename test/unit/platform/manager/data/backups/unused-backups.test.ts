@@ -5,8 +5,8 @@ import { snapshotsToForget } from "../../../../../../src/model/backups/expiry.ts
 import { dueMsOf } from "../../../../../../src/platform/manager/data/backups/plan-backup.ts";
 import {
   markIfUnused,
-  woken,
-} from "../../../../../../src/platform/manager/data/backups/resting.ts";
+  resumeIfUsed,
+} from "../../../../../../src/platform/manager/data/backups/suspended-schedule.ts";
 import { completeObject } from "../../../../../../src/store/object-codecs.ts";
 import { LeaderLoops } from "../../../../../support/fakes/leader-loops.ts";
 
@@ -34,7 +34,8 @@ describe("the backups of a removed stack's volume", () => {
       const mark = markIfUnused(view, volumeWith(atLastBackup));
       const volume = volumeWith({ ...now, backups: { ...now.backups, ...mark } });
       assert.equal(
-        dueMsOf(view, { ...volume, backups: woken(view, volume) ?? volume.backups }) !== undefined,
+        dueMsOf(view, { ...volume, backups: resumeIfUsed(view, volume) ?? volume.backups }) !==
+          undefined,
         isDue,
       );
     });

@@ -1,4 +1,4 @@
-import { keptVolumeName } from "../../../../../../src/api/syntax/kept-volume.ts";
+import { managedVolumeName } from "../../../../../../src/api/syntax/managed-volume.ts";
 import { kindLabel } from "../../../../../../src/api/syntax/project-files/marks.ts";
 import type { MountInput } from "../../../../../../src/gen/skep/Mount.ts";
 import type { Node } from "../../../../../../src/gen/skep/Node.ts";
@@ -154,7 +154,7 @@ table(
         [db(["rows"]), web("rows", composed)],
         {
           service: [unnamed, web("", composed)],
-          node: [aHolderOf([anonymous, keptVolumeName("shop", "web", "/data")])],
+          node: [aHolderOf([anonymous, managedVolumeName("shop", "web", "/data")])],
         },
       ],
       having([{ text: /shop_db .* fills that first/ }, { text: /shop_web .* fills that first/ }]),

@@ -3,9 +3,9 @@ import type { Service } from "../../../../../../src/gen/skep/Service.ts";
 import type { VolumeInput } from "../../../../../../src/gen/skep/Volume.ts";
 import { checkDatabaseServers } from "../../../../../../src/platform/manager/data/handover/databases.ts";
 import {
-  checkHeirs,
+  checkImplicitWriters,
+  checkOrphanWriters,
   checkOtherStacks,
-  checkStrays,
 } from "../../../../../../src/platform/manager/data/handover/other-writers.ts";
 import {
   pathsToKeep,
@@ -127,7 +127,11 @@ table(
   "a new writer beside a service outside the request",
   ([given, isWhole]: [Mounting, boolean]) => {
     const stray = aMounter("shop_old", ["data"], given);
-    return checkStrays({ ...anEdit([stray], [stray, shop]), requested: [specIn(shop)], isWhole });
+    return checkOrphanWriters({
+      ...anEdit([stray], [stray, shop]),
+      requested: [specIn(shop)],
+      isWhole,
+    });
   },
   {
     "is refused as a rename in a deploy": [[{}, true], refused(/put both into the files/)],
@@ -159,7 +163,7 @@ const stillHas = having([
 table(
   "a new writer of the heir of an anonymous volume",
   (old: Service) =>
-    checkHeirs(stateWithData(inherited), anEdit([old], [keeper, aMounter("shop_web")])),
+    checkImplicitWriters(stateWithData(inherited), anEdit([old], [keeper, aMounter("shop_web")])),
   {
     "may take over the mount in the same edit": [shop, []],
     "is warned if the service has mounted another volume": [

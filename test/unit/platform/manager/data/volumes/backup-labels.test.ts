@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { stackLabel } from "../../../../../../src/api/syntax/stack-label.ts";
 import { must } from "../../../../../../src/base/assert.ts";
 import type { MountInput } from "../../../../../../src/gen/skep/Mount.ts";
-import { companionsOf } from "../../../../../../src/platform/manager/data/volumes/companions.ts";
+import { linkedVolumesOf } from "../../../../../../src/platform/manager/data/volumes/linked-volumes.ts";
 import { findProblems } from "../../../../../../src/platform/manager/health/problems/find-problems.ts";
 import { VolumeCluster } from "../../../../../support/volumes/volume-cluster.ts";
 
@@ -22,7 +22,7 @@ describe("the labels of backups on mounts", () => {
     });
   const volume = (id: string) => must(cluster.view.get("volume", id), id);
   const savedWith = (id: string) =>
-    companionsOf(cluster.view, volume(id), "written").map((one) => one.id);
+    linkedVolumesOf(cluster.view, volume(id), "written").map((one) => one.id);
   const problems = () =>
     [...findProblems(cluster.view, 0)]
       .flat()

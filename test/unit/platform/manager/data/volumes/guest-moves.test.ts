@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { stackLabel } from "../../../../../../src/api/syntax/stack-label.ts";
 import { must } from "../../../../../../src/base/assert.ts";
-import { companionsOf } from "../../../../../../src/platform/manager/data/volumes/companions.ts";
+import { linkedVolumesOf } from "../../../../../../src/platform/manager/data/volumes/linked-volumes.ts";
 import { orderFor } from "../../../../../../src/platform/manager/data/volumes/orders.ts";
 import {
   VolumeCluster,
@@ -94,7 +94,7 @@ describe("the place of a volume that another stack mounts", () => {
     await cluster.deploy("db", withVolumes({ volumes: [] }));
     const volume = must(cluster.view.get("volume", "data"), "the volume");
     assert.deepEqual({ ...volume.labels }, labels);
-    assert.deepEqual(companionsOf(cluster.view, volume, "written"), []);
+    assert.deepEqual(linkedVolumesOf(cluster.view, volume, "written"), []);
   });
 
   const modes = {

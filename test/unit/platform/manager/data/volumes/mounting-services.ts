@@ -1,5 +1,5 @@
 import { composeServiceLabel } from "../../../../../../src/api/syntax/compose-labels.ts";
-import { keptVolumeName } from "../../../../../../src/api/syntax/kept-volume.ts";
+import { managedVolumeName } from "../../../../../../src/api/syntax/managed-volume.ts";
 import { stackLabel } from "../../../../../../src/api/syntax/stack-label.ts";
 import { must } from "../../../../../../src/base/assert.ts";
 import type { ContainerSpecInput } from "../../../../../../src/gen/skep/ContainerSpec.ts";
@@ -31,7 +31,7 @@ export const aMove = {
 } as const;
 
 /** The anonymous volume of the service `shop_db` at /data. */
-export const anonymous = keptVolumeName("shop", "db", "/data");
+export const anonymous = managedVolumeName("shop", "db", "/data");
 
 export interface Mounting extends ContainerSpecInput {
   /** A constraint allows only `hostN`. */

@@ -1,6 +1,7 @@
 import { policyLabel } from "../../../../../../src/api/syntax/volume-labels.ts";
 import type { TaskInput } from "../../../../../../src/gen/skep/Task.ts";
 import { toTimestamp } from "../../../../../../src/model/time.ts";
+import { placementGroupOf } from "../../../../../../src/platform/manager/data/volumes/placement-group.ts";
 import {
   moveBlocker,
   mustMove,
@@ -8,7 +9,6 @@ import {
 } from "../../../../../../src/platform/manager/data/volumes/plan-move.ts";
 import { requestMove } from "../../../../../../src/platform/manager/data/volumes/requests.ts";
 import { startTransfer } from "../../../../../../src/platform/manager/data/volumes/start-transfer.ts";
-import { groupOf } from "../../../../../../src/platform/manager/data/volumes/volume-group.ts";
 import { aHolder, aHost, aVolume, type State } from "../../../../../support/fakes/states.ts";
 import { accepted, having, refused, table } from "../../../../../support/tables.ts";
 import {
@@ -47,7 +47,7 @@ const away = { home: homeOn(2, "log") };
 
 table(
   "a volume must move",
-  ofData((tx, data) => mustMove(tx, groupOf(tx, data))),
+  ofData((tx, data) => mustMove(tx, placementGroupOf(tx, data))),
   {
     "not without a reason": [[{}], false],
     "not without users, even in a drain": [[usedBy(), onDrained], false],
@@ -96,7 +96,7 @@ const logOn = (n: number, sizeBytes = 0) => aHolder(n, [{ id: "log", name: "log"
 
 table(
   "the plan for a group of volumes",
-  ofData((tx, data) => planMove(tx, groupOf(tx, data), leaderContext)),
+  ofData((tx, data) => planMove(tx, placementGroupOf(tx, data), leaderContext)),
   {
     "follows the volume of another stack": [visiting(away), goesTo("node2")],
     "waits while that is moving": [
@@ -173,7 +173,7 @@ const oneCpu = (second: TaskInput): Situation => [
 
 table(
   "what is in the way of a requested move",
-  ofData((tx, data) => moveBlocker(tx, groupOf(tx, data), nodeIn(tx, 2), true)),
+  ofData((tx, data) => moveBlocker(tx, placementGroupOf(tx, data), nodeIn(tx, 2), true)),
   {
     "the constraint of its user": [[{}, dbOn(1)], /service db cannot run on node host2/],
     "not the constraint of a guest": [orphaned({}, { on: 1 }), ""],

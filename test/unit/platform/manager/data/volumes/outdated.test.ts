@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../../../src/base/assert.ts";
-import { backupObstacle } from "../../../../../../src/platform/manager/data/backups/backup-obstacle.ts";
+import { backupBlocker } from "../../../../../../src/platform/manager/data/backups/backup-blocker.ts";
 import { orderFor } from "../../../../../../src/platform/manager/data/volumes/orders.ts";
 import { findProblems } from "../../../../../../src/platform/manager/health/problems/find-problems.ts";
 import { mayAdvance } from "../../../../../../src/platform/worker/volumes/orders/generations.ts";
-import { judgeUse } from "../../../../../../src/platform/worker/volumes/orders/judge-use.ts";
+import { findUseBlocker } from "../../../../../../src/platform/worker/volumes/orders/use-blocker.ts";
 import { completeObject } from "../../../../../../src/store/object-codecs.ts";
 import { VolumeCluster, withVolumes } from "../../../../../support/volumes/volume-cluster.ts";
 
@@ -39,7 +39,7 @@ describe("a copy that is older than what the cluster has seen", () => {
     assert.match(problems.find(({ object }) => object === "volume")?.text ?? "", /is older/);
     const tx = cluster.memory.store.begin();
     tx.update("cluster", completeObject("cluster", { ...tx.cluster(), repository: {} }));
-    assert.match(backupObstacle(tx, volume())?.reason ?? "", /is older/);
+    assert.match(backupBlocker(tx, volume())?.reason ?? "", /is older/);
   });
 
   it("counts as other data once the user has accepted it", async () => {
@@ -56,7 +56,7 @@ describe("a copy that is older than what the cluster has seen", () => {
     const verdicts = [6, 7, 8].map((generation) => {
       const copy = { id: "copy1", state: "COPY_ACTIVE", isSealed: false, generation } as const;
       return {
-        isUsed: !judgeUse({ name: "data", service: "db", orders, copy }),
+        isUsed: !findUseBlocker({ name: "data", service: "db", orders, copy }),
         advances: mayAdvance(orders, copy),
       };
     });

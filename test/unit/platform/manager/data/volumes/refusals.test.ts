@@ -4,12 +4,12 @@ import type { Node, NodeInput } from "../../../../../../src/gen/skep/Node.ts";
 import type { NodeAvailability } from "../../../../../../src/gen/skep/NodeAvailability.ts";
 import type { VolumeInput } from "../../../../../../src/gen/skep/Volume.ts";
 import type { VolumeCopyInput } from "../../../../../../src/gen/skep/VolumeCopy.ts";
-import { backupObstacle } from "../../../../../../src/platform/manager/data/backups/backup-obstacle.ts";
-import { listVolumes } from "../../../../../../src/platform/manager/data/volumes/list-volumes.ts";
+import { backupBlocker } from "../../../../../../src/platform/manager/data/backups/backup-blocker.ts";
 import {
   placementBlocker,
   sourceBlocker,
-} from "../../../../../../src/platform/manager/data/volumes/obstacles.ts";
+} from "../../../../../../src/platform/manager/data/volumes/blockers.ts";
+import { listVolumes } from "../../../../../../src/platform/manager/data/volumes/list-volumes.ts";
 import { reorderedVolumes } from "../../../../../../src/platform/manager/data/volumes/orders.ts";
 import {
   requestMove,
@@ -41,13 +41,13 @@ table(
   "what keeps a volume from a move and from a backup",
   (given: State) => {
     const view = stateWithData(given);
-    return [sourceBlocker(view, dataIn(view)), backupObstacle(view, dataIn(view))];
+    return [sourceBlocker(view, dataIn(view)), backupBlocker(view, dataIn(view))];
   },
   {
     nothing: [{}, ["", undefined]],
     "no data": [
       { ...changed({ home: null }), node: [] },
-      having([/no data yet/, { passes: true }]),
+      having([/no data yet/, { isTransient: true }]),
     ],
     "an open choice": [
       { ...changed({ home: null }), node: [aHolder(1), aHolder(2)] },

@@ -1,4 +1,4 @@
-import { asideLabel } from "../../../../../../src/api/syntax/kept-volume.ts";
+import { asideLabel } from "../../../../../../src/api/syntax/managed-volume.ts";
 import type { Node } from "../../../../../../src/gen/skep/Node.ts";
 import type { VolumeInput } from "../../../../../../src/gen/skep/Volume.ts";
 import type { VolumeCopyInput } from "../../../../../../src/gen/skep/VolumeCopy.ts";

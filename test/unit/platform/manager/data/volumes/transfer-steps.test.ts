@@ -9,7 +9,7 @@ import {
   undone,
 } from "../../../../../../src/platform/manager/data/volumes/advance-transfer.ts";
 import {
-  drainObstacle,
+  drainBlocker,
   planMove,
 } from "../../../../../../src/platform/manager/data/volumes/plan-move.ts";
 import { requestUse } from "../../../../../../src/platform/manager/data/volumes/requests.ts";
@@ -181,7 +181,7 @@ table(
   "the forecast of draining the only node",
   ([own, given]: [VolumeInput, State?]) => {
     const view = draining([own, { node: [aHolder(1)], ...given }]);
-    return drainObstacle(view, volumeIn(view));
+    return drainBlocker(view, volumeIn(view));
   },
   {
     "says that there is no other": [[{}], /the swarm has no other node$/],

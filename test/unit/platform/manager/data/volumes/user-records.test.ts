@@ -1,8 +1,8 @@
 import { backupLabels, policyLabel } from "../../../../../../src/api/syntax/volume-labels.ts";
 import type { Service } from "../../../../../../src/gen/skep/Service.ts";
 import type { Volume } from "../../../../../../src/gen/skep/Volume.ts";
-import { originalOf } from "../../../../../../src/platform/manager/data/volumes/empty-twin.ts";
-import { labelsOf } from "../../../../../../src/platform/manager/data/volumes/guests.ts";
+import { originalOf } from "../../../../../../src/platform/manager/data/volumes/empty-duplicate.ts";
+import { labelsOf } from "../../../../../../src/platform/manager/data/volumes/foreign-users.ts";
 import { servicesByVolume } from "../../../../../../src/platform/manager/data/volumes/list-volumes.ts";
 import { ownerOf } from "../../../../../../src/platform/manager/data/volumes/owner.ts";
 import { planUsers } from "../../../../../../src/platform/manager/data/volumes/users.ts";

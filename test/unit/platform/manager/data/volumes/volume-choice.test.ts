@@ -1,7 +1,7 @@
 import type { Service } from "../../../../../../src/gen/skep/Service.ts";
 import type { VolumeInput } from "../../../../../../src/gen/skep/Volume.ts";
 import type { VolumeCopyInput } from "../../../../../../src/gen/skep/VolumeCopy.ts";
-import { drainObstacle } from "../../../../../../src/platform/manager/data/volumes/plan-move.ts";
+import { drainBlocker } from "../../../../../../src/platform/manager/data/volumes/plan-move.ts";
 import { requestUse } from "../../../../../../src/platform/manager/data/volumes/requests.ts";
 import { volumeFor } from "../../../../../../src/platform/manager/data/volumes/users.ts";
 import { aHolder, aVolume, stateWithData } from "../../../../../support/fakes/states.ts";
@@ -129,7 +129,7 @@ table(
   },
 );
 
-table("the forecast of draining one of two nodes", ofData(drainObstacle), {
+table("the forecast of draining one of two nodes", ofData(drainBlocker), {
   "finds no obstacle if the other is free": [[{}], ""],
   "says why that cannot take the volume": [
     [{}, { node: [aHolder(1), aHolder(2, [], drained)] }],

@@ -5,7 +5,7 @@ import type { Service } from "../../../../../../src/gen/skep/Service.ts";
 import type { TaskInput } from "../../../../../../src/gen/skep/Task.ts";
 import type { Volume, VolumeInput } from "../../../../../../src/gen/skep/Volume.ts";
 import type { VolumeCopyInput } from "../../../../../../src/gen/skep/VolumeCopy.ts";
-import { originalOf } from "../../../../../../src/platform/manager/data/volumes/empty-twin.ts";
+import { originalOf } from "../../../../../../src/platform/manager/data/volumes/empty-duplicate.ts";
 import { jointWarnings } from "../../../../../../src/platform/manager/data/volumes/joint-warnings.ts";
 import { planRemoval } from "../../../../../../src/platform/manager/data/volumes/remove-volumes.ts";
 import { planUsers, volumeFor } from "../../../../../../src/platform/manager/data/volumes/users.ts";

@@ -1,4 +1,4 @@
-import { keptLabel } from "../../../../../../src/api/syntax/kept-volume.ts";
+import { managedLabel } from "../../../../../../src/api/syntax/managed-volume.ts";
 import type { StrainInput } from "../../../../../../src/gen/skep/Strain.ts";
 import { spareVolumeProblems } from "../../../../../../src/platform/manager/health/problems/spare-volumes.ts";
 import { strainProblems } from "../../../../../../src/platform/manager/health/problems/strain-problems.ts";
@@ -53,7 +53,7 @@ table(
   },
 );
 
-const [name, labels] = ["data.0123456789ab", { [keptLabel]: "/data" }];
+const [name, labels] = ["data.0123456789ab", { [managedLabel]: "/data" }];
 
 table(
   "a spare volume from before the upgrade",

@@ -1,0 +1,27 @@
+import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { isDatabase, isDatabaseMount } from "../database.ts";
+import { mountAround } from "../mounts/managed-paths.ts";
+
+/**
+ * Pure: whether the service is a database that will store its data in an anonymous volume. It may hold acknowledged
+ * writes only in memory, so that volume binds it to a node while it is still empty.
+ */
+export function persistsToAnonymousVolume(spec: ServiceSpec | null): boolean {
+  if (!spec?.replicated || !isDatabase(spec)) return false;
+  const { command = [], args = [], env = [], mounts = [] } = spec.task?.container ?? {};
+  const commandLine = [...command, ...args].map((word) => word || '""').join(" ");
+  if (disablesPersistence(commandLine)) return false;
+  // An image may declare further VOLUMEs, which must not bind a database whose data is on a share.
+  const dataPath = /(?:--dir|--datadir|--dbpath|PGDATA)[= ](\/\S+)/.exec(
+    [commandLine, ...env].join(" "),
+  )?.[1];
+  const explicitMounts = mounts.filter(({ type, source }) => source !== "" || type === "TMPFS");
+  if (dataPath !== undefined && mountAround(explicitMounts, dataPath)) return false;
+  return !explicitMounts.some((mount) => isDatabaseMount(spec, mount));
+}
+
+/** Recognizes the options with which Redis and its forks run as a cache or a sentinel. */
+function disablesPersistence(commandLine: string): boolean {
+  if (/(--|redis-|valkey-)sentinel\b/.test(commandLine)) return true;
+  return /--save (""|'')/.test(commandLine) && !/--appendonly ["']?yes/.test(commandLine);
+}

@@ -1,0 +1,67 @@
+import { adoptedWriters } from "../../api/syntax/adopted-label.ts";
+import { stackLabel } from "../../api/syntax/stack-label.ts";
+import type { Kept } from "../../gen/skep/Kept.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import { writesToMounts } from "../defaults.ts";
+import { composeSlotOf } from "../mounts/managed-paths.ts";
+import { isReplicated } from "../service-mode.ts";
+import { containerIdOf } from "../task-name.ts";
+import { timestampMs } from "../time.ts";
+import { inventoryOf } from "../volumes/copies.ts";
+import { isSingle } from "../volumes/sharing.ts";
+import type { VolumeView } from "../volumes/volume-view.ts";
+import { isInService, supportsManagedVolumes } from "./managed-volumes.ts";
+
+/** The hostname of a task whose spec chooses none. */
+export function defaultHostnameOf({ id, hostname }: Task): string {
+  return hostname || containerIdOf(id).slice(0, 12);
+}
+
+/** The key under which the hostname of the task's slot is stored. */
+export function slotNameOf({ serviceAnnotations, slot, nodeId }: Task): string {
+  return `${serviceAnnotations?.name}.${slot || nodeId}`;
+}
+
+/** Whether the task writes something that outlasts it. */
+export function hasData({ spec }: Service, task: Task): boolean {
+  return writesToMounts(spec) || Boolean(task.kept?.volumes.length);
+}
+
+/** Pure: the hostname that a task with a node takes over from its slot; undefined if it gets a new one (decision 0125). */
+export function inheritedHostname(view: VolumeView, task: Task): string | undefined {
+  const service = composeSlotOf(task) && view.get("service", task.serviceId);
+  if (!service || !supportsManagedVolumes(view.get("node", task.nodeId))) return undefined;
+  if (!hasData(service, task) && !(isReplicated(service) && isSingle(service))) return undefined;
+  const slot = slotNameOf(task);
+  const others = view
+    .tasksOfSlot(service.id, task.slot)
+    .filter((other) => other.id !== task.id && slotNameOf(other) === slot);
+  const serving = others.find(isInService);
+  if (serving !== undefined) return defaultHostnameOf(serving);
+  const storedIn = ({ kept }: { readonly kept?: Kept | null }) =>
+    kept?.hostnames.find((entry) => entry.slot === slot)?.hostname;
+  // A task may have written data before it ever became healthy.
+  const [last] = others
+    .filter(({ status }) => status?.runningAt || status?.container)
+    .sort(
+      (a, b) =>
+        Number(!a.status?.runningAt) - Number(!b.status?.runningAt) ||
+        timestampMs(b.status?.appliedAt) - timestampMs(a.status?.appliedAt) ||
+        (a.id < b.id ? -1 : 1),
+    );
+  return (
+    storedIn(service) ??
+    (last ? defaultHostnameOf(last) : [...view.all("volume")].map(storedIn).find(Boolean)) ??
+    hostnameInDocker(view, task)
+  );
+}
+
+// That of the container whose data `skep adopt` has copied to the task's node.
+function hostnameInDocker(view: VolumeView, task: Task): string | undefined {
+  const { stack, key } = composeSlotOf(task) ?? {};
+  return inventoryOf(view.get("node", task.nodeId))
+    ?.copies.filter(({ labels, state }) => state === "COPY_ACTIVE" && labels[stackLabel] === stack)
+    .flatMap(({ labels }) => adoptedWriters(labels) ?? [])
+    .find(({ service, slot }) => service === key && slot === task.slot)?.hostname;
+}

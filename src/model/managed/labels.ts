@@ -1,0 +1,38 @@
+import { managedBackupLabel, managedLabel } from "../../api/syntax/managed-volume.ts";
+import type { Labels } from "../../api/syntax/service-labels.ts";
+import { stackLabel } from "../../api/syntax/stack-label.ts";
+import { backupLabels, policyLabel, volumeSettingsIn } from "../../api/syntax/volume-labels.ts";
+import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { mountAround } from "../mounts/managed-paths.ts";
+import { policyOf } from "../mounts/volume-policy.ts";
+import { stackOfSpec } from "../releases.ts";
+import type { VolumeView } from "../volumes/volume-view.ts";
+import { backupsOfStack } from "./older-versions/stack-backups.ts";
+
+/** Pure: the labels of a managed volume. It inherits backup settings and policy from the mount of a parent folder. */
+export function managedVolumeLabelsOf(
+  view: VolumeView,
+  spec: ServiceSpec | null,
+  path: string,
+): Labels {
+  const stack = stackOfSpec(spec);
+  const around = mountAround(spec?.task?.container?.mounts ?? [], path)?.volume?.labels ?? {};
+  const backups =
+    [around, managedBackupLabelsOf(spec)].find((labels) => volumeSettingsIn(labels).schedule) ??
+    backupsOfStack(view, stack);
+  return {
+    ...Object.fromEntries(
+      Object.entries(backups).filter(([key]) => key.startsWith(backupLabels.schedule)),
+    ),
+    ...(policyOf(around) === "stay" && { [policyLabel]: "stay" }),
+    ...(path !== "" && { [managedLabel]: path }),
+    [stackLabel]: stack,
+  };
+}
+
+/** The labels for backups that the service gives its managed volumes. */
+export function managedBackupLabelsOf(spec: ServiceSpec | null): Labels {
+  return Object.fromEntries(
+    new URLSearchParams(spec?.annotations?.labels[managedBackupLabel] ?? ""),
+  );
+}

@@ -1,0 +1,271 @@
+import { managedPathIn } from "../../api/syntax/managed-volume.ts";
+import { stackLabel } from "../../api/syntax/stack-label.ts";
+import { overlapsAny } from "../../api/syntax/storage-path.ts";
+import type { Heir } from "../../gen/skep/Heir.ts";
+import type { ImageVolumes } from "../../gen/skep/ImageVolumes.ts";
+import type { KeptVolume } from "../../gen/skep/KeptVolume.ts";
+import type { Mount } from "../../gen/skep/Mount.ts";
+import type { Node } from "../../gen/skep/Node.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
+import type { Volume } from "../../gen/skep/Volume.ts";
+import { hasFeature } from "../features/features.ts";
+import { imageKey } from "../images/image-key.ts";
+import {
+  type ComposeSlot,
+  composeSlotOf,
+  destinationMountsOf,
+  managedFilesOf,
+  managedFoldersOf,
+  managedVolumeNameOf,
+  namesManagedVolume,
+  sharedVolumeNamesOf,
+  targetOf,
+} from "../mounts/managed-paths.ts";
+import { hasSucceeded, releasesOf } from "../releases.ts";
+import { isJob } from "../service-mode.ts";
+import { atLeast, isTerminal } from "../task-state.ts";
+import { timestampMs } from "../time.ts";
+import { inventoryOf } from "../volumes/copies.ts";
+import { namedVolumesOf, type TaskOfSlot, taskOfSlot } from "../volumes/task-volumes.ts";
+import type { VolumeView } from "../volumes/volume-view.ts";
+import { persistsToAnonymousVolume } from "./database-volumes.ts";
+import { managedVolumeLabelsOf } from "./labels.ts";
+
+/** A node reports no more VOLUME paths of one image. So an image with that many may have others. */
+export const imageVolumesMax = 8;
+
+/** A service as it is, as it would be, or as it was before its removal. */
+export type DataOwner = Pick<Service, "id" | "spec" | "kept" | "handover" | "madeFolders"> &
+  PlannedImages;
+
+/** What the plan of a release has read from registries. */
+export interface PlannedImages {
+  readonly imageVolumes?: readonly ImageVolumes[] | undefined;
+}
+
+/** A volume in the cluster whose name matches the pattern of a service's managed volumes. */
+export interface FoundData {
+  readonly name: string;
+  /** Counts from 1, also for a global service. */
+  readonly slot: number;
+  /** The path in the container, from its label. An adopted or restored volume may have none. */
+  readonly path: string | undefined;
+  readonly record: Volume | undefined;
+  readonly heir?: Heir;
+  /** The named volume that was later mounted at the path, once the data has moved into it. */
+  readonly movedTo?: Volume;
+  /** Set for a database's volume that no node has reported yet: the node of the task that will write it. */
+  readonly expectedNodeId?: string;
+}
+
+/** Pure: the service's managed volumes that have or expect data, sorted by name. */
+export function findData(view: VolumeView, service: DataOwner): FoundData[] {
+  const composeSlot = composeSlotOf(taskOfSlot(service, 1));
+  if (composeSlot === undefined || isJob(service)) return [];
+  const prefix = `${composeSlot.stack}_${composeSlot.key}-`;
+  const found = new Map<string, FoundData>();
+  const sharedNames = sharedVolumeNamesOf(composeSlot);
+  const add = ({ name, labels }: Pick<Volume, "name" | "labels">): void => {
+    const isCandidate = name.startsWith(prefix) || sharedNames.includes(name);
+    const match = isCandidate && /-[0-9a-f]{6}(?:-(\d{1,5}))?$/.exec(name);
+    if (!match || (labels[stackLabel] ?? composeSlot.stack) !== composeSlot.stack) return;
+    const path = managedPathIn(labels) ?? found.get(name)?.path;
+    const record = view.volumesNamed(name).find(({ id }) => id === name);
+    found.set(name, { name, slot: Number(match[1] ?? 1), path, record });
+  };
+  const volumes = [...view.all("volume")];
+  const discarded = new Set(volumes.flatMap(({ discardedCopyIds }) => discardedCopyIds));
+  for (const node of view.all("node")) {
+    for (const copy of inventoryOf(node)?.copies ?? [])
+      if (copy.state === "COPY_ACTIVE" && !copy.isEmpty && !discarded.has(copy.id)) add(copy);
+  }
+  for (const volume of volumes)
+    if (volume.home || volume.transfer || volume.mayHaveBackup) add(volume);
+  addDestinations(found, volumes, service, composeSlot);
+  for (const data of expectedDatabaseData(view, service))
+    if (!found.has(data.name)) found.set(data.name, data);
+  return [...found.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** Records in `found` which data is moving, or has moved, into a named volume that was mounted at its path. */
+function addDestinations(
+  found: Map<string, FoundData>,
+  volumes: readonly Volume[],
+  service: DataOwner,
+  { stack, key }: ComposeSlot,
+): void {
+  const prefix = `${stack}_${key}-`;
+  for (const volume of volumes) {
+    for (const { name, slot, path, heir, labels } of volume.kept?.volumes ?? []) {
+      if (!heir || !name.startsWith(prefix) || labels[stackLabel] !== stack) continue;
+      if (overlapsAny(heir.name, service.handover?.yielded ?? [])) continue;
+      const record = found.get(name)?.record;
+      const isGone = !found.has(name) || (record?.hadHome === true && record.home === null);
+      if (isGone && volume.home === null) continue;
+      found.set(name, { name, slot, path, record, heir, ...(isGone && { movedTo: volume }) });
+    }
+  }
+}
+
+/** The anonymous volumes of a database's placed tasks, whether written or not, beginning with the oldest task. */
+function expectedDatabaseData(view: VolumeView, service: DataOwner): FoundData[] {
+  if (!persistsToAnonymousVolume(service.spec)) return [];
+  const isPlaced = ({ status, desiredState }: Task) =>
+    status !== null &&
+    atLeast(status.state, "ASSIGNED") &&
+    !isTerminal(status.state) &&
+    !atLeast(desiredState, "SHUTDOWN");
+  return view
+    .tasksOfService(service.id)
+    .filter(isPlaced)
+    .sort(
+      (a, b) =>
+        timestampMs(a.meta?.createdAt) - timestampMs(b.meta?.createdAt) || (a.id < b.id ? -1 : 1),
+    )
+    .flatMap((task) => {
+      const composeSlot = composeSlotOf(task);
+      if (composeSlot === undefined || !supportsManagedVolumes(view.get("node", task.nodeId)))
+        return [];
+      const imageVolumes = imageVolumesOf(view.all("node"), task.spec) ?? [];
+      return managedFoldersOf(task.spec, imageVolumes).map((path) => {
+        const name = managedVolumeNameOf(composeSlot, path);
+        const record = view.volumesNamed(name).find(({ id }) => id === name);
+        return { name, slot: task.slot, path, record, expectedNodeId: task.nodeId };
+      });
+    });
+}
+
+/** Pure: the volumes with data that a task needs beside those of its spec. */
+export function managedVolumesOf(
+  view: VolumeView,
+  service: DataOwner,
+  task: TaskOfSlot,
+  found: readonly FoundData[] = findData(view, service),
+): KeptVolume[] {
+  const { spec, slot } = task;
+  const composeSlot = composeSlotOf(task);
+  // Replicas that were added without a deploy share the `- /data` of the first.
+  const sharedMountOf = ({ name, path, movedTo }: FoundData) =>
+    movedTo &&
+    spec?.container?.mounts.find((mount) => mount.source === name && targetOf(mount) === path);
+  const sharedNames = sharedVolumeNamesOf(composeSlot);
+  const ofSlot = found.filter(
+    (data) => data.slot === (slot || 1) || sharedMountOf(data) || sharedNames.includes(data.name),
+  );
+  if (composeSlot === undefined || ofSlot.length === 0) return [];
+  const ofImage = imageVolumesOf(view.all("node"), spec, service);
+  const mayHaveUnknownPaths = ofImage === undefined || ofImage.length >= imageVolumesMax;
+  const guessed = mayHaveUnknownPaths ? ofSlot.flatMap(({ path }) => path ?? []) : [];
+  const namedPaths = (spec?.container?.mounts ?? [])
+    .filter((mount) => namesManagedVolume(composeSlot, mount))
+    .map(targetOf);
+  const paths = [...keptPathsOf(spec, [...(ofImage ?? []), ...guessed]), ...namedPaths];
+  const named = namedVolumesOf({ ...task, kept: null });
+  const tasks = view.tasksOfSlot(service.id, slot);
+  const plain = { slot, isSource: false, isRetry: false };
+  return ofSlot.flatMap((data) => {
+    const { name, record, movedTo, heir = null } = data;
+    const mountedPath = sharedMountOf(data)
+      ? data.path
+      : paths.find((path) => managedVolumeNameOf(composeSlot, path) === name);
+    if (movedTo)
+      return mountedPath
+        ? { ...plain, name: movedTo.name, path: mountedPath, labels: movedTo.labels, heir }
+        : [];
+    if (named.some((volume) => volume.name === name)) return [];
+    // A task on an older node may have newer data, which that node reports only after its upgrade.
+    if (!record?.home && tasks.some((other) => runsOnOlderNode(view, other))) return [];
+    const destination = destinationMountOf(task, name);
+    if (destination && service.kept?.superseded.includes(name)) return [];
+    if (!destination && !mountedPath && !(mayHaveUnknownPaths && mayBeOwn(data, task))) return [];
+    const path = destination ? targetOf(destination) : (mountedPath ?? "");
+    const volume = {
+      ...plain,
+      name,
+      path,
+      labels: managedVolumeLabelsOf(view, service.spec, path),
+      heir,
+    };
+    if (!destination) return volume;
+    return {
+      ...volume,
+      isSource: true,
+      isRetry: hasOnlyFailed(view, composeSlot.stack, destination),
+    };
+  });
+}
+
+/** The mount that the task has in place of one of its managed volumes. */
+export function destinationMountOf(task: TaskOfSlot, name: string): Mount | undefined {
+  const composeSlot = composeSlotOf(task);
+  return destinationMountsOf(composeSlot).find(
+    (mount) => composeSlot && managedVolumeNameOf(composeSlot, targetOf(mount)) === name,
+  );
+}
+
+/** Pure: the managed paths of a task, as far as its node has reported its image. */
+export function managedPathsOn(node: Node | undefined, { spec }: Pick<Task, "spec">): string[] {
+  return keptPathsOf(spec, imageVolumesOf(node ? [node] : [], spec) ?? []);
+}
+
+/** Pure: the VOLUME paths of the spec's image; undefined if neither the nodes nor the plan know it. */
+export function imageVolumesOf(
+  nodes: Iterable<Node>,
+  spec: TaskSpec | null,
+  plan: PlannedImages = {},
+): string[] | undefined {
+  const { tag, digest } = imageKey(spec?.container?.image ?? "");
+  const images = [...nodes].flatMap(
+    ({ description }) =>
+      description?.images?.images.find(({ id, digests, tags }) =>
+        digest ? id === digest || digests.includes(digest) : tags.some(({ name }) => name === tag),
+      ) ?? [],
+  );
+  if (images.length === 0)
+    return plan.imageVolumes?.find(({ image }) => image === spec?.container?.image)?.paths;
+  return [...new Set(images.flatMap(({ volumes }) => volumes))];
+}
+
+/** Whether the node's version supports managed volumes and inherited hostnames. */
+export function supportsManagedVolumes(node: Node | undefined): boolean {
+  return hasFeature(node?.description ?? null, "kept-state");
+}
+
+/** Whether the task runs, and is meant to. */
+export function isInService({ status, desiredState }: Task): boolean {
+  return status?.state === "RUNNING" && desiredState === "RUNNING";
+}
+
+function keptPathsOf(spec: TaskSpec | null, imageVolumes: readonly string[]): string[] {
+  return [...managedFoldersOf(spec, imageVolumes), ...managedFilesOf(spec)];
+}
+
+// An adopted or restored volume has no label that tells its path.
+function mayBeOwn({ path, record }: FoundData, { serviceAnnotations }: TaskOfSlot): boolean {
+  const users = record?.users ?? [];
+  return (
+    path === undefined &&
+    users.every((user) => user.isCurrent && user.service === serviceAnnotations?.name)
+  );
+}
+
+/** Whether the running release retries a mount that only failed releases have had. */
+function hasOnlyFailed(view: VolumeView, stack: string, { source }: Mount): boolean {
+  const [newest, ...earlier] = releasesOf(view, stack);
+  const releasesWithMount = earlier.filter(({ steps }) =>
+    steps.some(({ spec }) =>
+      spec?.task?.container?.mounts.some((mount) => mount.source === source),
+    ),
+  );
+  return (
+    newest?.state === "RELEASE_DEPLOYING" &&
+    releasesWithMount.length > 0 &&
+    !releasesWithMount.some(hasSucceeded)
+  );
+}
+
+function runsOnOlderNode(view: VolumeView, task: Task): boolean {
+  return isInService(task) && !supportsManagedVolumes(view.get("node", task.nodeId));
+}

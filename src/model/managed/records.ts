@@ -1,0 +1,119 @@
+import { posix } from "node:path";
+import { anySlot } from "../../api/syntax/storage-path.ts";
+import type { KeptVolume } from "../../gen/skep/KeptVolume.ts";
+import type { MadeFolder } from "../../gen/skep/MadeFolder.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import { storagesOf } from "../handover/storages.ts";
+import { hostMountsOf } from "../host-paths/host-mounts.ts";
+import { ownHomeOf } from "../host-paths/path-homes.ts";
+import {
+  composeSlotOf,
+  managedFilesOf,
+  managedVolumeNameOf,
+  namesManagedVolume,
+  targetOf,
+} from "../mounts/managed-paths.ts";
+import { policyOf } from "../mounts/volume-policy.ts";
+import { desiredReplicas } from "../service-mode.ts";
+import { copiesOf } from "../volumes/copies.ts";
+import { taskOfSlot } from "../volumes/task-volumes.ts";
+import type { VolumeView } from "../volumes/volume-view.ts";
+import { type DataOwner, findData, managedVolumesOf } from "./managed-volumes.ts";
+
+/** Which data one slot of a service has at one path. */
+export interface DataRecord {
+  readonly slot: number;
+  readonly path: string;
+  /** See `syntax/storage-path.ts`. */
+  readonly source: string;
+  /** See `Storage.location`. Only mounts have it. */
+  readonly location?: string;
+  readonly isReadOnly?: boolean;
+  /** For a path of the host that lies on one node. */
+  readonly folder?: MadeFolder | undefined;
+  /** Set while the data has yet to be copied into the source. */
+  readonly copyFrom?: KeptVolume | undefined;
+}
+
+/** The service with this name, or else what the cluster remembers of a removed one. */
+export function dataOwnerNamed(view: VolumeView, name: string): Service | undefined {
+  const removed = view.cluster()?.removedServices?.services;
+  return (
+    view.byName("service", name) ?? removed?.find(({ spec }) => spec?.annotations?.name === name)
+  );
+}
+
+/** The names of removed services, by the volumes for the project files that they could write. */
+export function removedServicesByFile(view: VolumeView): Map<string, string> {
+  const entries = view.cluster()?.removedServices?.services.flatMap((service) => {
+    const [name = "", composeSlot] = [
+      service.spec?.annotations?.name,
+      composeSlotOf(taskOfSlot(service, 1)),
+    ];
+    if (!composeSlot || view.byName("service", name)) return [];
+    return managedFilesOf(composeSlot.spec).map(
+      (path) => [managedVolumeNameOf(composeSlot, path), name] as const,
+    );
+  });
+  return new Map(entries);
+}
+
+/** The first slot, one more to stand for further replicas, and each one that has data of its own. */
+export function recordedSlotsOf(view: VolumeView, service: DataOwner): number[] {
+  const ofReplicas = desiredReplicas(service) > 1 ? [1, 2] : [1];
+  return [...new Set([...ofReplicas, ...findData(view, service).map(({ slot }) => slot)])];
+}
+
+/** Pure: the data that the slot's next task must get, by path. An anonymous volume counts once it has data. */
+export function recordsOf(view: VolumeView, service: DataOwner, slot: number): DataRecord[] {
+  const task = taskOfSlot(service, slot);
+  const [composeSlot, found] = [composeSlotOf(task), findData(view, service)];
+  const managed = managedVolumesOf(view, service, task, found).filter(({ path }) => path !== "");
+  const hostMounts = hostMountsOf(task, [...view.all("node")]);
+  const ofMounts = storagesOf(task, task.spec?.container?.mounts).flatMap(
+    ({ path: storage, location, mount }): DataRecord | [] => {
+      const path = targetOf(mount);
+      if (composeSlot && namesManagedVolume(composeSlot, mount)) {
+        const source = managedVolumeNameOf(composeSlot, path);
+        return found.some((data) => data.name === source && !data.movedTo)
+          ? { slot, path, source }
+          : [];
+      }
+      if (policyOf(mount.volume?.labels ?? {}) === "cache") return [];
+      const hostPath = hostMounts.find((hostMount) => hostMount.mount === mount)?.path;
+      return {
+        slot,
+        path,
+        source: storage.replaceAll(anySlot, String(slot)),
+        isReadOnly: mount.readOnly,
+        location: location.replaceAll(anySlot, String(slot)),
+        folder: hostPath === undefined ? undefined : ownHomeOf(view, service, hostPath),
+        copyFrom: managed.find((volume) => volume.isSource && volume.path === path),
+      };
+    },
+  );
+  const ofManaged = managed.flatMap(({ name, path, heir, isSource }) =>
+    isSource
+      ? []
+      : { slot, path, source: posix.join(name, heir?.name === name ? heir.subpath : "") },
+  );
+  return [...ofMounts, ...ofManaged];
+}
+
+/** Whether some node has, or may have, what a record names. */
+export function isStored(view: VolumeView, { source, isReadOnly }: DataRecord): boolean {
+  const [name = ""] = source.split("/");
+  return (
+    (name === "" && !isReadOnly) ||
+    view.volumesNamed(name).some(({ home }) => home) ||
+    copiesOf(view.all("node"), name).length > 0
+  );
+}
+
+/** The volumes into which the data of anonymous ones has moved, and that the service has without naming them. */
+export function destinationsInUse(view: VolumeView, service: DataOwner): KeptVolume[] {
+  const moved = findData(view, service).filter(({ movedTo }) => movedTo);
+  return moved.flatMap((data) =>
+    managedVolumesOf(view, service, taskOfSlot(service, data.slot), [data]),
+  );
+}

@@ -1,0 +1,142 @@
+import { posix } from "node:path";
+import { composeServiceLabel } from "../../api/syntax/compose-labels.ts";
+import { fittedKey } from "../../api/syntax/fitted-key.ts";
+import { managedVolumeName, renewalIn, sharedFilesIn } from "../../api/syntax/managed-volume.ts";
+import { filesTargetOf, marksIn } from "../../api/syntax/project-files/marks.ts";
+import { stackLabel } from "../../api/syntax/stack-label.ts";
+import type { Mount } from "../../gen/skep/Mount.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
+import { projectPathsOf } from "../project-files.ts";
+import { policyOf } from "./volume-policy.ts";
+
+/** A slot of a service with Compose's meaning. */
+export interface ComposeSlot {
+  readonly stack: string;
+  /** The service's key in the compose file. */
+  readonly key: string;
+  readonly slot: number;
+  readonly spec: TaskSpec | null;
+}
+
+type Keeping = Pick<Task, "spec" | "serviceAnnotations" | "slot"> &
+  Partial<Pick<Task, "jobIteration">>;
+
+/** Whether the spec has Compose's meaning. This is cheap enough for every task. */
+export function isOfCompose(spec: TaskSpec | null | undefined): boolean {
+  return spec?.container?.labels[composeServiceLabel] !== undefined;
+}
+
+/** Undefined for a task that keeps nothing: one with Swarm's meaning, a job's, or that of `service run`. */
+export function composeSlotOf(task: Keeping): ComposeSlot | undefined {
+  const key = task.spec?.container?.labels[composeServiceLabel];
+  if (key === undefined || task.jobIteration) return undefined;
+  const { name = "", labels = {} } = task.serviceAnnotations ?? {};
+  const stack = labels[stackLabel];
+  if (!stack || !name.startsWith(`${stack}_`)) return undefined;
+  // Users can set the label, and must not reach the volumes of another service by it.
+  const own = name.slice(stack.length + 1);
+  return {
+    stack,
+    key: fittedKey(stack, key) === own ? key : own,
+    slot: task.slot,
+    spec: task.spec,
+  };
+}
+
+/** The name of the volume that keeps a path. As in Compose, a renewal leaves the project's files alone. */
+export function managedVolumeNameOf({ stack, key, slot, spec }: ComposeSlot, path: string): string {
+  const labels = spec?.container?.labels;
+  if (!managedFilesOf(spec).includes(path))
+    return managedVolumeName(stack, key, path, slot, renewalIn(labels));
+  const sharedKey = sharedFilesIn(labels).get(path);
+  return sharedKey ? `${stack}_${sharedKey}` : managedVolumeName(stack, key, path, slot);
+}
+
+/** The volumes of the writable files that all replicas share with other services. */
+export function sharedVolumeNamesOf(composeSlot: ComposeSlot | undefined): string[] {
+  if (composeSlot === undefined) return [];
+  const keys = sharedFilesIn(composeSlot.spec?.container?.labels).values();
+  return Array.from(keys, (key) => `${composeSlot.stack}_${key}`);
+}
+
+/** Whether the mount is a `- /data` to which the client has given that name. */
+export function namesManagedVolume(composeSlot: ComposeSlot, mount: Mount): boolean {
+  const [name = ""] = mount.source.split("{{");
+  if (!name.startsWith(`${composeSlot.stack}_${composeSlot.key}-`)) return false;
+  return [1, composeSlot.slot].some(
+    (slot) => name === managedVolumeNameOf({ ...composeSlot, slot }, targetOf(mount)),
+  );
+}
+
+/** The name for a container's data if other data has the wanted one. */
+export function spareNameOf(wanted: string, containerId: string): string {
+  return `${wanted}.${containerId.slice(0, 12)}`;
+}
+
+/** The reverse of `spareNameOf`; undefined for the usual name of a managed volume. */
+export function wantedNameOf(spare: string): string | undefined {
+  return /^(.+)\.[0-9a-f]{12}$/.exec(spare)?.[1];
+}
+
+/** Pure: the folders that are kept: mounts without a name, and each VOLUME that nothing is mounted at. */
+export function managedFoldersOf(
+  spec: TaskSpec | null,
+  imageVolumes: readonly string[],
+  mounts: readonly Mount[] = spec?.container?.mounts ?? [],
+): string[] {
+  const covered = [...mounts.map(targetOf), ...projectPathsOf(spec)];
+  const unmounted = imageVolumes
+    .map((path) => posix.resolve("/", path))
+    .filter((path) => !covered.includes(path) && !isCache(mountAround(mounts, path)));
+  return [...new Set([...mounts.filter(isUnnamed).map(targetOf), ...unmounted])];
+}
+
+/** The paths of the project's writable files. Only the node can tell them from folders, which are not kept. */
+export function managedFilesOf(spec: TaskSpec | null): string[] {
+  return (spec?.container?.secrets ?? []).flatMap(({ file }) => {
+    const target = filesTargetOf(file?.name);
+    return target?.use === "files-rw" ? target.path : [];
+  });
+}
+
+/** The mounts that take over what was kept at their paths. */
+export function destinationMountsOf(
+  composeSlot: ComposeSlot | undefined,
+  mounts = composeSlot?.spec?.container?.mounts,
+): Mount[] {
+  if (!composeSlot || !mounts) return [];
+  return mounts
+    .filter(({ type, source, readOnly }) => type !== "TMPFS" && source !== "" && !readOnly)
+    .filter(
+      (mount) =>
+        !isCache(mount) &&
+        !marksIn(mount.volume?.labels).isFile &&
+        !namesManagedVolume(composeSlot, mount),
+    );
+}
+
+export function destinationMountAt(task: Keeping, path: string): Mount | undefined {
+  return destinationMountsOf(composeSlotOf(task)).find((mount) => targetOf(mount) === path);
+}
+
+/** The mount at the path, or else the nearest above it. */
+export function mountAround(mounts: readonly Mount[], path: string): Mount | undefined {
+  return mounts
+    .filter((mount) => `${path}/`.startsWith(`${targetOf(mount)}/`))
+    .sort((a, b) => targetOf(b).length - targetOf(a).length)[0];
+}
+
+export function targetOf({ target }: Mount): string {
+  return posix.resolve("/", target);
+}
+
+function isUnnamed(mount: Mount): boolean {
+  const { type, source, readOnly, volume } = mount;
+  const isPlain = !volume?.driver && Object.keys(volume?.driverOptions ?? {}).length === 0;
+  return type === "VOLUME" && source === "" && isPlain && !readOnly && !isCache(mount);
+}
+
+function isCache(mount: Mount | undefined): boolean {
+  return policyOf(mount?.volume?.labels ?? {}) === "cache";
+}

@@ -1,0 +1,172 @@
+import { sleep } from "../../../../../base/clock.ts";
+import { errorMessage } from "../../../../../base/errors.ts";
+import { failedFor } from "../../../../../base/restic/failure.ts";
+import type { Snapshot } from "../../../../../base/restic/output.ts";
+import { SnapshotCache } from "../../../../../base/restic/snapshot-cache.ts";
+import type { Volume } from "../../../../../gen/skep/Volume.ts";
+import { confirmedMs } from "../../../../../model/agreed-time.ts";
+import {
+  backupsAmong,
+  hasOwnBackup,
+  seriesOf,
+  type VolumeBackup,
+} from "../../../../../model/backups/backup-series.ts";
+import { forgettable } from "../../../../../model/backups/expiry.ts";
+import { parseRetention } from "../../../../../model/backups/retention.ts";
+import { timestampMs } from "../../../../../model/time.ts";
+import type { StoreView } from "../../../../../store/store-view.ts";
+import { keepRuleOf } from "../../volumes/backup-order.ts";
+import { reconcileWithListing, withoutLast } from "./compare.ts";
+import {
+  commit,
+  type HealthJob,
+  saveSwarmAgain,
+  statusOf,
+  writeBackups,
+  writeStatus,
+} from "./health-job.ts";
+
+/** A failure is reported as a problem after this many attempts in a row. */
+const attemptsMax = 3;
+/** An upload may hold its lock for long, so a locked repository is reported only after this time. */
+const lockedMsMax = 3_600_000;
+
+type ListedBackups = readonly Pick<VolumeBackup, "id" | "timeMs">[];
+
+/** Compares the store with the snapshots that the repository has, and removes those that have expired. */
+export class RepositoryScan {
+  #cache = new SnapshotCache();
+  #cacheKey = "";
+  #failedListings = 0;
+  #failedRemovals = 0;
+
+  /** Whether the last listing has failed. */
+  get hasFailed(): boolean {
+    return this.#failedListings > 0;
+  }
+
+  async run(job: HealthJob): Promise<void> {
+    // A backup that ends during the listing may be missing from it, so only those that had ended are looked for.
+    const view = job.store.view();
+    const swarmId = statusOf(view)?.snapshotId ?? "";
+    const volumes = [...view.all("volume")];
+    const lastIds = new Map(volumes.map((volume) => [volume.id, lastIdOf(volume)]));
+    const isSettled = (volume: Volume) => lastIds.get(volume.id) === lastIdOf(volume);
+    const snapshots = await this.#list(job).catch((error) => this.#recordFailure(job, error));
+    if (snapshots === undefined) return;
+    this.#failedListings = 0;
+    const found = new Map<string, ListedBackups>();
+    for (const volume of volumes.filter(({ backups }) => backups?.result)) {
+      found.set(volume.id, backupsToCompare(snapshots, volume, job.access));
+      await sleep(job.clock, 0, job.signal);
+    }
+    await commit(job, (tx) => {
+      if (statusOf(tx)?.listError) writeStatus(tx, { listError: "", isGone: false });
+      // A running backup may have expired the last one already.
+      writeBackups(tx, (backups, volume) =>
+        isSettled(volume) && backups.run === null
+          ? reconcileWithListing(backups, found.get(volume.id) ?? [])
+          : backups,
+      );
+      const isLost = swarmId !== "" && !snapshots.some(({ id }) => id.startsWith(swarmId));
+      if (!isLost || statusOf(tx)?.snapshotId !== swarmId) return;
+      // Data may be gone too, so a check is due.
+      writeStatus(tx, { backupAt: null, snapshotId: "", checkedAt: null });
+      saveSwarmAgain(tx);
+    });
+    await this.#expire(job, snapshots, isSettled);
+  }
+
+  async #list({ restic, access, store, signal }: HealthJob): Promise<readonly Snapshot[]> {
+    // After a loss, all snapshots are read again, since some may no longer be readable.
+    const key = `${access.repositoryId} ${statusOf(store.view())?.losses}`;
+    if (key !== this.#cacheKey) this.#cache = new SnapshotCache();
+    this.#cacheKey = key;
+    return await this.#cache.poll(restic, access, { signal });
+  }
+
+  async #recordFailure(job: HealthJob, error: unknown): Promise<undefined> {
+    // Another repository does not have the nodes' key.
+    const isGone = failedFor(error, "missing", "other-repository", "password");
+    this.#failedListings += 1;
+    if (!isGone && this.#failedListings < attemptsMax) return;
+    await commit(job, (tx) => {
+      writeStatus(tx, { listError: errorMessage(error), isGone });
+      if (isGone) writeBackups(tx, withoutLast);
+    });
+  }
+
+  async #expire(
+    job: HealthJob,
+    snapshots: readonly Snapshot[],
+    isSettled: (volume: Volume) => boolean,
+  ): Promise<void> {
+    const { restic, access, store, signal, clock } = job;
+    const due = new Map<string, string[]>();
+    for (const volume of [...store.view().all("volume")]) {
+      if (!volume.backups?.expiry || !isSettled(volume)) continue;
+      const ids = expiredOf(store.view(), volume, snapshots, access.host);
+      if (ids !== undefined) due.set(volume.id, ids);
+      await sleep(clock, 0, signal); // Each volume takes a pass over all snapshots.
+    }
+    let left = new Set([...due.values()].flat());
+    // restic 0.18 reports success also if the server has refused.
+    let failure: unknown = new Error("the repository does not let them be deleted");
+    try {
+      await restic.forget(access, [...left], { signal, lockWaitMs: 0 });
+      const present = left.size > 0 ? await restic.maintenance.snapshotIds(access, { signal }) : [];
+      left = new Set(present.filter((id) => left.has(id)));
+    } catch (error) {
+      failure = error;
+    }
+    this.#failedRemovals =
+      left.size > 0 && !failedFor(failure, "locked") ? this.#failedRemovals + 1 : 0;
+    await commit(job, (tx) =>
+      writeBackups(tx, (backups, volume) => {
+        const { expiry, ...rest } = backups;
+        const ids = due.get(volume.id);
+        if (!expiry || ids === undefined || !isSettled(volume)) return backups;
+        if (!ids.some((id) => left.has(id))) {
+          return { ...rest, result: rest.result && { ...rest.result, warning: "" } };
+        }
+        const isPersistent =
+          this.#failedRemovals >= attemptsMax ||
+          job.nowMs() - timestampMs(expiry.since) > lockedMsMax;
+        const error = errorMessage(failure);
+        return isPersistent && error !== expiry.error
+          ? { ...rest, expiry: { ...expiry, error } }
+          : backups;
+      }),
+    );
+  }
+}
+
+// A volume's history matters only if the backup that the store names is missing.
+function backupsToCompare(
+  snapshots: readonly Snapshot[],
+  volume: Volume,
+  access: HealthJob["access"],
+): ListedBackups {
+  const id = lastIdOf(volume);
+  return hasOwnBackup(snapshots, access.host, id)
+    ? [{ id, timeMs: timestampMs(volume.backups?.result?.at) }]
+    : backupsAmong(seriesOf(snapshots, volume.id), access).filter(({ isForeign }) => !isForeign);
+}
+
+function lastIdOf({ backups }: Volume): string {
+  return backups?.result?.snapshotId ?? "";
+}
+
+// Undefined while nothing may expire.
+function expiredOf(
+  view: StoreView,
+  volume: Volume,
+  snapshots: readonly Snapshot[],
+  host: string,
+): string[] | undefined {
+  const keep = keepRuleOf(view, volume);
+  if (keep === undefined) return undefined;
+  const retention = parseRetention(keep);
+  const rules = { host, snapshotId: lastIdOf(volume), confirmedMs: confirmedMs(view) };
+  return retention === undefined ? [] : forgettable(snapshots, { ...rules, retention });
+}

@@ -1,0 +1,41 @@
+import type { BackupRun } from "../../../../gen/skep/BackupRun.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import type { VolumeBackups } from "../../../../gen/skep/VolumeBackups.ts";
+import { activeCopyOn } from "../../../../model/volumes/copies.ts";
+import { servicesNeeding } from "../../../../model/volumes/tracking.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { tasksNaming } from "../volumes/volume-tasks.ts";
+
+// A volume that nothing uses gets one more backup, with its last writes. Further ones would push out the older backups.
+
+/** Pure: whether the last backup has all that an unused volume contains, so that its schedule is suspended. */
+export function isScheduleSuspended(volume: Volume): boolean {
+  const { backups } = volume;
+  return backups?.unusedState === stateOf(volume) && backups.failures === 0 && !backups.missing;
+}
+
+/** Pure: for a backup that begins now, the volume's copy and generation if nothing uses it. */
+export function markIfUnused(view: StoreView, volume: Volume): Pick<BackupRun, "unusedState"> {
+  return isUsed(view, volume) ? {} : { unusedState: stateOf(volume) };
+}
+
+/** Pure: the state with `unusedState` cleared, once the volume is used again; undefined if nothing changes. */
+export function resumeIfUsed(view: StoreView, volume: Volume): VolumeBackups | undefined {
+  const { backups } = volume;
+  if (!backups || !(backups.unusedState || backups.run?.unusedState) || !isUsed(view, volume))
+    return undefined;
+  return { ...backups, unusedState: "", run: backups.run && { ...backups.run, unusedState: "" } };
+}
+
+function isUsed(view: StoreView, volume: Volume): boolean {
+  const nodeId = volume.home?.nodeId ?? "";
+  return (
+    servicesNeeding(volume).length > 0 ||
+    tasksNaming(view, nodeId, volume.name).length > 0 ||
+    Boolean(activeCopyOn(view.get("node", nodeId), volume.name)?.containers.length)
+  );
+}
+
+function stateOf({ home }: Volume): string {
+  return `${home?.copyId} ${home?.generation ?? 0}`;
+}

@@ -1,0 +1,140 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Kept } from "../../../../gen/skep/Kept.ts";
+import type { KeptVolume } from "../../../../gen/skep/KeptVolume.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import type { Task } from "../../../../gen/skep/Task.ts";
+import { hasEnded, isUnassigned, shouldRun } from "../../../../manager/orchestrator/task-facts.ts";
+import { defaultHostnameOf, hasData, slotNameOf } from "../../../../model/managed/hostnames.ts";
+import {
+  destinationMountOf,
+  type FoundData,
+  findData,
+  isInService,
+  managedPathsOn,
+  managedVolumesOf,
+  supportsManagedVolumes,
+} from "../../../../model/managed/managed-volumes.ts";
+import {
+  requiredManagedVolumesOf,
+  writesCopiedVolume,
+} from "../../../../model/managed/shared-copies.ts";
+import { composeSlotOf, isOfCompose } from "../../../../model/mounts/managed-paths.ts";
+import { desiredReplicas, isGlobal } from "../../../../model/service-mode.ts";
+import { activeCopiesOf, activeCopyOn } from "../../../../model/volumes/copies.ts";
+import { taskOfSlot, volumeNamed } from "../../../../model/volumes/task-volumes.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+
+/** The most hostnames that a service stores. Further slots keep their hostnames for as long as they have a task in the history. */
+export const hostnamesMax = 256;
+
+export const nothingKept: Kept = { volumes: [], hostnames: [], superseded: [] };
+
+/** The objects that change. */
+export interface KeptPlan {
+  readonly services: readonly Service[];
+  readonly tasks: readonly Task[];
+}
+
+/** Pure: brings `kept` of a service and its live tasks in line with the data that the nodes have. */
+export function planManagedVolumes(view: StoreView, service: Service | undefined): KeptPlan {
+  if (!service || service.pendingDelete || !(service.kept || isOfCompose(service.spec?.task)))
+    return { services: [], tasks: [] };
+  const found = findData(view, service);
+  const live = view.tasksOfService(service.id).filter((task) => shouldRun(task) && !hasEnded(task));
+  const superseded = found.flatMap((data) => (isSuperseded(service, live, data) ? data.name : []));
+  const next = { ...service, kept: { ...nothingKept, superseded } };
+  const kept = {
+    volumes: slotsOf(view, service, found).flatMap((slot) =>
+      managedVolumesOf(view, next, taskOfSlot(service, slot), found),
+    ),
+    hostnames: hostnamesOf(service, live),
+    superseded,
+  };
+  return {
+    services: isDeepStrictEqual(kept, service.kept ?? nothingKept) ? [] : [{ ...service, kept }],
+    tasks: live.flatMap((task) =>
+      !isUnassigned(task) && writesCopiedVolume(view, next, task)
+        ? markForReplacement(task)
+        : (planTaskUpdate(view, task, requiredManagedVolumesOf(view, next, task, found), found) ??
+          []),
+    ),
+  };
+}
+
+// Once the slot is served from a new mount, its former volume is outdated until the spec returns to it.
+function isSuperseded(service: Service, live: readonly Task[], { name, slot }: FoundData): boolean {
+  if (!destinationMountOf(taskOfSlot(service, slot), name)) return false;
+  if (service.kept?.superseded.includes(name)) return true;
+  const tasks = live.filter((task) => (task.slot || 1) === slot);
+  return (
+    tasks.length > 0 && tasks.every((task) => isInService(task) && destinationMountOf(task, name))
+  );
+}
+
+function markForReplacement(task: Task): Task {
+  return { ...task, desiredState: "SHUTDOWN", moving: true };
+}
+
+function slotsOf(view: StoreView, service: Service, found: readonly FoundData[]): number[] {
+  if (isGlobal(service)) return [0];
+  const replicas = desiredReplicas(service) || Infinity;
+  return [...new Set(found.map(({ slot }) => slot))].filter(
+    (slot) => slot <= replicas || view.tasksOfSlot(service.id, slot).length > 0,
+  );
+}
+
+// Some programs first write when they stop, by when the next task may have got another node. That one is replaced.
+function planTaskUpdate(
+  view: StoreView,
+  task: Task,
+  wanted: KeptVolume[],
+  found: readonly FoundData[],
+): Task | undefined {
+  const current = task.kept?.volumes ?? [];
+  if (isDeepStrictEqual(current, wanted)) return undefined;
+  const node = view.get("node", task.nodeId);
+  const isHere = ({ name }: KeptVolume): boolean => {
+    if (isUnassigned(task) || current.some((volume) => volume.name === name)) return true;
+    if (task.slot === 0) return activeCopyOn(node, name)?.isEmpty === false;
+    const expectedNodeId = found.find((data) => data.name === name)?.expectedNodeId;
+    return (validNodeIdOf(view, name) ?? expectedNodeId) === task.nodeId;
+  };
+  const paths = task.slot > 0 && supportsManagedVolumes(node) ? managedPathsOn(node, task) : [];
+  if (wanted.some((volume) => !isHere(volume) && paths.includes(volume.path)))
+    return markForReplacement(task);
+  const volumes = wanted.filter(isHere);
+  return isDeepStrictEqual(current, volumes)
+    ? undefined
+    : { ...task, kept: { ...nothingKept, volumes } };
+}
+
+/**
+ * The node with the valid copy of a volume. Until a home is recorded, that is the node of a live task that has written
+ * to it. Tasks that share a file may do so on several nodes at once, and must all get the same answer.
+ */
+function validNodeIdOf(view: StoreView, name: string): string | undefined {
+  const home = view.get("volume", name)?.home;
+  if (home) return home.nodeId;
+  const writers = activeCopiesOf(view.all("node"), name)
+    .filter(({ copy }) => !copy.isEmpty)
+    .flatMap(({ node }) => view.tasksOfNode(node.id))
+    .filter((task) => shouldRun(task) && !hasEnded(task) && !isUnassigned(task))
+    .filter((task) => {
+      const service = isOfCompose(task.spec) && view.get("service", task.serviceId);
+      return (
+        service &&
+        requiredManagedVolumesOf(view, service, task).some((volume) => volume.name === name)
+      );
+    });
+  return (writers.find((task) => volumeNamed(task, name)) ?? writers[0])?.nodeId;
+}
+
+function hostnamesOf(service: Service, live: readonly Task[]): Kept["hostnames"] {
+  const names = new Map(service.kept?.hostnames.map(({ slot, hostname }) => [slot, hostname]));
+  const serving = live.filter(
+    (task) => isInService(task) && hasData(service, task) && composeSlotOf(task),
+  );
+  for (const task of serving.sort((a, b) => (a.id < b.id ? -1 : 1)))
+    names.set(slotNameOf(task), defaultHostnameOf(task));
+  return [...names].slice(0, hostnamesMax).map(([slot, hostname]) => ({ slot, hostname }));
+}

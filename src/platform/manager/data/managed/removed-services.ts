@@ -1,0 +1,94 @@
+import { composeServiceLabel } from "../../../../api/syntax/compose-labels.ts";
+import { renewalLabel, sharedFilesLabel } from "../../../../api/syntax/managed-volume.ts";
+import { fileLabel, filesTargetOf } from "../../../../api/syntax/project-files/marks.ts";
+import { stackLabel } from "../../../../api/syntax/stack-label.ts";
+import { policyLabel } from "../../../../api/syntax/volume-labels.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import { pathKindOn } from "../../../../model/host-paths/path-answers.ts";
+import { findData } from "../../../../model/managed/managed-volumes.ts";
+import { dataOwnerNamed, isStored, recordsOf } from "../../../../model/managed/records.ts";
+import { releasesOf, stackOfSpec } from "../../../../model/releases.ts";
+import { completeObject } from "../../../../store/object-codecs.ts";
+import type { StoreView, Transaction } from "../../../../store/store-view.ts";
+
+/** The services that were removed first are forgotten beyond this size. Their volumes stay. */
+const jsonBytesMax = 128 * 1024;
+
+/** Stores where the data of a service is, for the next one with its name. */
+export function rememberRemoval(tx: Transaction, service: Service): void {
+  const cluster = tx.cluster();
+  const name = service.spec?.annotations?.name;
+  const before = cluster?.removedServices?.services ?? [];
+  const others = before.filter(({ spec }) => spec?.annotations?.name !== name);
+  const isKnown = others.length < before.length;
+  if (cluster === undefined || !(isKnown || hasStoredData(tx, service))) return;
+  // A failed deploy leaves all as it was.
+  if (isKnown && releasesOf(tx, stackOfSpec(service.spec))[0]?.state === "RELEASE_UNDOING") return;
+  const services = [...others, essentialsOf(service)].filter((removed) =>
+    hasStoredData(tx, removed),
+  );
+  while (JSON.stringify(services).length > jsonBytesMax) services.shift();
+  tx.update("cluster", { ...cluster, removedServices: { services } });
+}
+
+/** Pure: what a new service takes over from a removed one. A folder or a node that is gone does not hold it. */
+export function inheritedState(
+  view: StoreView,
+  name: string,
+): Pick<Service, "kept" | "madeFolders"> {
+  const { kept, madeFolders } = dataOwnerNamed(view, name) ?? {};
+  const folders =
+    madeFolders?.folders.filter(({ nodeId, path }) => {
+      const node = view.get("node", nodeId);
+      return node && pathKindOn(node, path) !== "PATH_MISSING";
+    }) ?? [];
+  return {
+    ...(kept?.superseded.length && { kept }),
+    ...(folders.length > 0 && { madeFolders: { folders } }),
+  };
+}
+
+function hasStoredData(view: StoreView, service: Service): boolean {
+  return (
+    Boolean(service.madeFolders?.folders.length) ||
+    findData(view, service).length > 0 ||
+    recordsOf(view, service, 1).some((record) => isStored(view, record))
+  );
+}
+
+// The rest of a spec may have passwords, which must go with the service.
+function essentialsOf({ spec, kept, madeFolders, legacyMounts }: Service): Service {
+  const { image = "", labels = {}, mounts = [], secrets = [] } = spec?.task?.container ?? {};
+  const container = {
+    image,
+    labels: pickLabels(labels, composeServiceLabel, renewalLabel, sharedFilesLabel),
+    secrets: secrets.filter(({ file }) => filesTargetOf(file?.name)),
+    mounts: mounts.map(({ type, source, target, readOnly, volume }) => ({
+      type,
+      source,
+      target,
+      readOnly,
+      volume: volume && {
+        subpath: volume.subpath,
+        labels: pickLabels(volume.labels, policyLabel, fileLabel),
+      },
+    })),
+  };
+  const annotations = {
+    ...spec?.annotations,
+    labels: pickLabels(spec?.annotations?.labels ?? {}, stackLabel),
+  };
+  return completeObject("service", {
+    spec: { annotations, task: { container }, replicated: spec?.replicated ?? null },
+    kept: { superseded: kept?.superseded ?? [] },
+    madeFolders: madeFolders ?? null,
+    legacyMounts: legacyMounts ?? null,
+  });
+}
+
+function pickLabels(
+  labels: Readonly<Record<string, string>>,
+  ...keys: string[]
+): Record<string, string> {
+  return Object.fromEntries(Object.entries(labels).filter(([key]) => keys.includes(key)));
+}

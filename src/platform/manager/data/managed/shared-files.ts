@@ -1,0 +1,133 @@
+import {
+  managedVolumeKey,
+  sharedFilesIn,
+  sharedFilesLabel,
+  sharedFilesLabels,
+} from "../../../../api/syntax/managed-volume.ts";
+import { filesTargetOf } from "../../../../api/syntax/project-files/marks.ts";
+import type { CreateReleaseRequest } from "../../../../gen/skep/CreateReleaseRequest.ts";
+import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import { hasFeature } from "../../../../model/features/features.ts";
+import { writerOf } from "../../../../model/handover/storages.ts";
+import { dataOwnerNamed } from "../../../../model/managed/records.ts";
+import { composeSlotOf } from "../../../../model/mounts/managed-paths.ts";
+import { stackOfSpec } from "../../../../model/releases.ts";
+import { inventoryOf } from "../../../../model/volumes/copies.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { withContainer } from "./renewals.ts";
+
+/** A service's writable mount of a project file. */
+interface FileMount {
+  readonly service: string;
+  readonly path: string;
+  /** Identifies the file, because it derives from the file's path in the project. */
+  readonly secretName: string;
+  /** The name of the service's private volume for this path, without the stack's prefix. */
+  readonly privateKey: string;
+  /** The same for the volume that the service's label names instead. */
+  readonly sharedKey: string | undefined;
+}
+
+/** A mount as the release will have it. */
+interface PlannedMount extends FileMount {
+  /** Set if the mount must stay with a volume, because that may have its data. */
+  readonly existingKey: string | undefined;
+}
+
+/**
+ * Pure: the request with labels that give services one volume for a file that several of them mount writable. Only
+ * new mounts join such a volume, so no service loses its data or is restarted for this (decision 0216).
+ */
+export function withSharedFiles(
+  view: StoreView,
+  request: CreateReleaseRequest,
+): CreateReleaseRequest {
+  const specs = [
+    ...request.services.map(({ spec }) => spec),
+    ...request.untouchedServices.flatMap((name) => view.byName("service", name)?.spec ?? []),
+  ];
+  const mounts = specs
+    .filter((spec) => stackOfSpec(spec) === request.stack)
+    .flatMap(fileMountsOf)
+    .map((mount) => planMount(view, request.stack, mount));
+  const mayJoin = [...view.all("node")].every(({ description }) =>
+    hasFeature(description, "shared-files"),
+  );
+  const services = request.services.map((step) => {
+    const files = new Map<string, string>();
+    for (const mount of mounts.filter(({ service }) => service === step.spec?.annotations?.name)) {
+      const key =
+        mayJoin && !mount.existingKey
+          ? keyToJoin(view, request.stack, mount, mounts)
+          : mount.sharedKey;
+      if (key !== undefined) files.set(mount.path, key);
+    }
+    const { [sharedFilesLabel]: _, ...labels } = step.spec?.task?.container?.labels ?? {};
+    return withContainer(step, { labels: { ...labels, ...sharedFilesLabels(files) } });
+  });
+  return { ...request, services };
+}
+
+function fileMountsOf(spec: ServiceSpec | null): FileMount[] {
+  const composeSlot = composeSlotOf({ ...writerOf(spec), slot: 1 });
+  if (!spec?.replicated || composeSlot === undefined) return [];
+  const { secrets = [], labels } = spec.task?.container ?? {};
+  return secrets.flatMap(({ secretName, file }) => {
+    const target = filesTargetOf(file?.name);
+    if (target?.use !== "files-rw") return [];
+    return {
+      service: spec.annotations?.name ?? "",
+      path: target.path,
+      secretName,
+      privateKey: managedVolumeKey(composeSlot.key, target.path),
+      sharedKey: sharedFilesIn(labels).get(target.path),
+    };
+  });
+}
+
+function planMount(view: StoreView, stack: string, mount: FileMount): PlannedMount {
+  const owner = dataOwnerNamed(view, mount.service);
+  const previous = fileMountsOf(owner?.spec ?? null).find(({ path }) => path === mount.path);
+  const isSameFile = previous?.secretName === mount.secretName;
+  if (isSameFile && previous.sharedKey)
+    return { ...mount, sharedKey: previous.sharedKey, existingKey: previous.sharedKey };
+  // A service that still exists may have written what its node has yet to report.
+  const mayHaveData = (isSameFile && owner?.id !== "") || hasData(view, stack, mount.privateKey);
+  const isStaying = mayHaveData && !isSharedForOtherFile(view, stack, mount);
+  return { ...mount, sharedKey: undefined, existingKey: isStaying ? mount.privateKey : undefined };
+}
+
+/** The volume of a new mount; undefined for its private one. */
+function keyToJoin(
+  view: StoreView,
+  stack: string,
+  mount: FileMount,
+  mounts: readonly PlannedMount[],
+): string | undefined {
+  const peers = mounts.filter(
+    ({ service, secretName }) => secretName === mount.secretName && service !== mount.service,
+  );
+  const fileKey = managedVolumeKey("shared", mount.secretName.slice(stack.length + 1));
+  const existingKeys = peers.flatMap(({ existingKey }) => existingKey ?? []).sort();
+  if (existingKeys.length > 0)
+    return existingKeys.find((key) => hasData(view, stack, key)) ?? existingKeys[0];
+  const needsFileVolume =
+    peers.length > 0 || hasData(view, stack, fileKey) || isSharedForOtherFile(view, stack, mount);
+  return needsFileVolume ? fileKey : undefined;
+}
+
+/** Whether another service has joined the mount's private volume while that path had a different file. */
+function isSharedForOtherFile(view: StoreView, stack: string, mount: FileMount): boolean {
+  return [...view.all("service")]
+    .flatMap(({ spec }) => (stackOfSpec(spec) === stack ? fileMountsOf(spec) : []))
+    .some(
+      ({ sharedKey, secretName }) =>
+        sharedKey === mount.privateKey && secretName !== mount.secretName,
+    );
+}
+
+/** Also counts the volumes of further replicas, whose names end in their slots. */
+function hasData(view: StoreView, stack: string, key: string): boolean {
+  const copies = [...view.all("node")].flatMap((node) => inventoryOf(node)?.copies ?? []);
+  return [...view.all("volume"), ...copies].some(({ name }) => name.startsWith(`${stack}_${key}`));
+}

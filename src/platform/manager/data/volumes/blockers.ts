@@ -1,0 +1,151 @@
+import { policyLabel } from "../../../../api/syntax/volume-labels.ts";
+import { formatBytes } from "../../../../base/size.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
+import type { Task } from "../../../../gen/skep/Task.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import { createTask } from "../../../../manager/orchestrator/new-task.ts";
+import { features } from "../../../../model/features/features.ts";
+import { excludes, pathLimitOf } from "../../../../model/host-paths/path-limit.ts";
+import { policyOf } from "../../../../model/mounts/volume-policy.ts";
+import { diskFaultIn, shortagesOf } from "../../../../model/pressure.ts";
+import { desiredReplicas } from "../../../../model/service-mode.ts";
+import {
+  activeCopyOn,
+  copiesOn,
+  hostnameOf,
+  inventoryOf,
+} from "../../../../model/volumes/copies.ts";
+import { homeStateOf } from "../../../../model/volumes/home-state.ts";
+import { volumesOfTask } from "../../../../model/volumes/tracking.ts";
+import { faultNote } from "../../../../model/volumes/volume-notes.ts";
+import { isUp, takesTasks } from "../../../../scheduler/filters/ready.ts";
+import { nodeInfoOf } from "../../../../scheduler/node-info.ts";
+import { schedule } from "../../../../scheduler/schedule.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { foreignTasksOn } from "./foreign-users.ts";
+import { isLive, isPlaced, tasksNaming, tasksOf, type User } from "./volume-tasks.ts";
+
+// Why volumes cannot go to a node. Each function is pure, and returns a clause for users, or "" if nothing is in the way.
+
+/** A target needs this much more than the volumes' size, because they grow and the node keeps its own data there. */
+const spareShare = 0.1;
+const spareBytes = 16 * 2 ** 20;
+
+/** What keeps a volume from being moved away from its home. */
+export function sourceBlocker(view: StoreView, volume: Volume): string {
+  const { id, name, home, labels } = volume;
+  if (policyOf(labels) === "stay") return `volume ${id} has the label ${policyLabel}=stay`;
+  if (home === null) return `volume ${id} has no data yet`;
+  const state = homeStateOf(view, name, home);
+  if (state.kind === "activating") return `volume ${id} is just arriving on node ${home.hostname}`;
+  if (state.kind !== "ready") return faultNote(view, volume, state);
+  const lack = lackOf(state.node, "rsync");
+  if (lack !== "") return lack;
+  if (inventoryOf(state.node)?.address === "") {
+    return `node ${home.hostname} cannot send volumes: run "skep system doctor" there`;
+  }
+  if (home.copyId === "") return `volume ${id} has no data yet`;
+  return otherUserOn(view, state.node, volume);
+}
+
+/** What keeps a node from getting a copy of each volume, apart from space. */
+export function targetBlocker(view: StoreView, volumes: readonly Volume[], node: Node): string {
+  const host = hostnameOf(node);
+  if (!isUp(node)) return `node ${host} is not connected`;
+  const fault = diskFaultIn(shortagesOf(node));
+  if (fault !== undefined) return `node ${host} has a ${fault.resource}`;
+  const lack = lackOf(node);
+  if (lack !== "") return lack;
+  for (const volume of volumes) {
+    const other = view
+      .volumesNamed(volume.name)
+      .filter(({ id }) => id !== volume.id)
+      .find(({ home, transfer }) => home?.nodeId === node.id || transfer?.toNodeId === node.id);
+    if (other !== undefined) return `node ${host} has volume ${other.id}, with the same name`;
+    const isExternal = copiesOn(node, volume.name).some(({ state }) => state === "COPY_EXTERNAL");
+    if (isExternal) return `node ${host} has a volume ${volume.name} with a device or plugin`;
+    const user = otherUserOn(view, node, volume);
+    if (user !== "") return user;
+  }
+  return "";
+}
+
+/** Says that a node is too old for transfers, or lacks a program. */
+export function lackOf(node: Node, program?: string): string {
+  const inventory = inventoryOf(node);
+  const host = hostnameOf(node);
+  if (inventory === undefined)
+    return `node ${host} must be upgraded to Skep ${features.volumes.since} or later first`;
+  if (program === undefined || !inventory.missingPrograms.includes(program)) return "";
+  return `node ${host} has no ${program}: install it there with "apt install ${program}"`;
+}
+
+/** Says that the volumes do not fit on the node's disk, beside those that are on their way there. */
+export function spaceBlocker(view: StoreView, volumes: readonly Volume[], node: Node): string {
+  const coming = [...view.all("volume")].filter(
+    ({ transfer }) => transfer?.toNodeId === node.id && transfer.kind === "TRANSFER_MOVE",
+  );
+  const sizeOfAll = (all: readonly Volume[]) =>
+    all.reduce((sum, volume) => sum + sizeOf(view, volume), 0);
+  const needed = sizeOfAll(volumes) * (1 + spareShare) + spareBytes;
+  const free = Math.max(0, (inventoryOf(node)?.freeBytes ?? 0) - sizeOfAll(coming));
+  if (free >= needed) return "";
+  return `node ${hostnameOf(node)} has ${formatBytes(free)} free, but needs ${formatBytes(needed)}`;
+}
+
+/** What keeps the users' tasks from running on the node together. */
+export function placementBlocker(view: StoreView, users: readonly User[], node: Node): string {
+  const host = hostnameOf(node);
+  if (isUp(node) && !takesTasks(node)) {
+    return `node ${host} is ${node.spec?.availability === "DRAIN" ? "drained" : "paused"}`;
+  }
+  const limit = users
+    .map(({ next }) => pathLimitOf(view, next))
+    .find((pathLimit) => excludes(pathLimit, node.id));
+  if (limit !== undefined) return limit.note;
+  const own = new Set(users.flatMap((user) => tasksOf(view, user)));
+  const others = view.tasksOfNode(node.id).filter((task) => !own.has(task));
+  const tasks = users.flatMap((user) =>
+    Array.from({ length: replicasOf(view, user) }, () => sampleTask(user, node)),
+  );
+  const [refusal] = schedule({ tasks, nodes: [nodeInfoOf(node, others)], nowMs: 0 }).unplaced;
+  if (refusal === undefined) return "";
+  const reason = refusal.explanation.replace(/^no suitable node \((.*) on 1 node\)$/, "$1");
+  return `service ${refusal.taskId} cannot run on node ${host} (${reason})`;
+}
+
+/** The size of the volume's home at its last measurement. */
+export function sizeOf(view: StoreView, { name, home }: Volume): number {
+  return activeCopyOn(view.get("node", home?.nodeId ?? ""), name)?.sizeBytes ?? 0;
+}
+
+// Only placed replicas count, so that replicas which are pending already do not block the move.
+function replicasOf(view: StoreView, user: User): number {
+  const placed = tasksOf(view, user).filter(isPlaced);
+  const slots = new Set(placed.map(({ slot }) => slot)).size;
+  return Math.max(1, Math.min(slots, desiredReplicas(user.service)));
+}
+
+function sampleTask({ service, next }: User, node: Node): Task {
+  const context = { nowMs: 0, newId: () => service.spec?.annotations?.name ?? "" };
+  const { task } = createTask(service, { slot: next.slot, nodeId: node.id }, "RUNNING", context);
+  return { ...task, endpoint: { spec: service.spec?.endpoint ?? null, ports: [], virtualIps: [] } };
+}
+
+// Standalone containers and untracked tasks, such as those of global services, would not follow the volume, and so
+// block its transfer. Foreign tasks do not, because they are stopped.
+function otherUserOn(view: StoreView, node: Node, volume: Volume): string {
+  const start = `volume ${volume.name} on node ${hostnameOf(node)} is used by`;
+  const [container] = activeCopyOn(node, volume.name)?.containers ?? [];
+  if (container !== undefined) return `${start} container ${container}: remove that container`;
+  const guests = foreignTasksOn(view, volume, node.id);
+  const task = tasksNaming(view, node.id, volume.name).find(
+    (candidate) =>
+      isLive(candidate) &&
+      !guests.includes(candidate) &&
+      !volumesOfTask(view, candidate).some(({ id }) => id === volume.id),
+  );
+  if (task === undefined) return "";
+  if (task.spec?.oneOff) return `${start} "skep service run ${task.serviceAnnotations?.name}"`;
+  return `${start} service ${task.serviceAnnotations?.name}, which would not follow it`;
+}

@@ -1,0 +1,82 @@
+import { mergeLabels } from "../../../../api/syntax/project-files/marks.ts";
+import { stackLabel } from "../../../../api/syntax/stack-label.ts";
+import { backupLabels } from "../../../../api/syntax/volume-labels.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import type { Task } from "../../../../gen/skep/Task.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import { hasBackupSchedule } from "../../../../model/backups/backup-labels.ts";
+import { stackOfSpec } from "../../../../model/releases.ts";
+import { stackOfTask } from "../../../../model/volumes/foreign-task.ts";
+import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
+import { volumeNamed } from "../../../../model/volumes/task-volumes.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { ownerOf } from "./owner.ts";
+import { mountLabels, tasksNaming, type User, usersOf } from "./volume-tasks.ts";
+
+type Labels = Volume["labels"];
+
+/** Pure: whether the service belongs to another stack than the volume. Only administrators make services without one. */
+export function isForeignUser(
+  view: StoreView,
+  volume: Volume,
+  service: Pick<Service, "spec">,
+): boolean {
+  return !["", ownerOf(view, volume)].includes(stackOfSpec(service.spec));
+}
+
+/** Pure: the users that belong to the volume's stack, or to no stack. */
+export function ownUsersOf(view: StoreView, volume: Volume): User[] {
+  return usersOf(view, volume).filter(({ service }) => !isForeignUser(view, volume, service));
+}
+
+/** Pure: whether the volume belongs to a stack none of whose services names it now. */
+export function isOwnerAway(view: StoreView, volume: Volume): boolean {
+  return ownerOf(view, volume) !== "" && ownUsersOf(view, volume).length === 0;
+}
+
+/** Pure: the tasks of foreign users that may be running on a node with its volume of this name. */
+export function foreignTasksOn(view: StoreView, volume: Volume, nodeId: string): Task[] {
+  const owner = ownerOf(view, volume);
+  if (owner === "" && ownUsersOf(view, volume).length === 0) return [];
+  return tasksNaming(view, nodeId, volume.name).filter(
+    (task) => !["", owner].includes(stackOfTask(task)),
+  );
+}
+
+/**
+ * Pure: the foreign tasks that a transfer kills if they stop too slowly. A drain kills none while only foreign
+ * users mount the volume.
+ */
+export function evictedOn(view: StoreView, volume: Volume, nodeId: string): Task[] {
+  const { home, transfer } = volume;
+  if (transfer === null || ![home?.nodeId, transfer.toNodeId].includes(nodeId)) return [];
+  return transfer.isRequested || !isOwnerAway(view, volume)
+    ? foreignTasksOn(view, volume, nodeId)
+    : [];
+}
+
+/** Pure: the labels of a volume. While its owner does not mount it, it keeps the last ones, so that its backups go on. */
+export function labelsOf(view: StoreView, volume: Volume): Labels {
+  const mounted = ownUsersOf(view, volume)
+    .flatMap(({ next }) => volumeNamed(next, volume.name) ?? [])
+    .map(({ labels }) => labels);
+  const all = mounted.length === 0 ? [volume.labels] : [volume.ownLabels, ...mounted];
+  const stack = declaredOwnerOf(volume);
+  if (stack !== "") all.push({ [stackLabel]: stack });
+  return usersOf(view, volume)
+    .map((user) => mountLabels(user, volume))
+    .reduce(withForeignSchedule, all.reduce(mergeLabels, {}));
+}
+
+/**
+ * Pure: adds the backup schedule of a foreign user's mount, unless the owner has any backup label. The retention is
+ * left out, so that a foreign user cannot make backups expire.
+ */
+export function withForeignSchedule(own: Labels, mount: Labels): Labels {
+  const isOfBackups = (key: string) => key.startsWith(backupLabels.schedule);
+  if (Object.keys(own).some(isOfBackups) || !hasBackupSchedule(mount)) return own;
+  const added = Object.entries(mount).filter(
+    ([key]) => isOfBackups(key) && key !== backupLabels.keep,
+  );
+  return { ...own, ...Object.fromEntries(added) };
+}

@@ -1,0 +1,57 @@
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import { volumesOfTask } from "../../../../model/volumes/tracking.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { ownUsersOf } from "./foreign-users.ts";
+import { isLive, tasksOf, type User, usersOf } from "./volume-tasks.ts";
+
+/** The users that a volume goes with in a drain. Foreign users count only while its owner does not mount it. */
+export function usersToMove(view: StoreView, volume: Volume): User[] {
+  const own = ownUsersOf(view, volume);
+  return own.length > 0 ? own : usersOf(view, volume);
+}
+
+/** The same for several volumes, each user once. */
+export function usersToMoveAll(view: StoreView, volumes: readonly Volume[]): User[] {
+  const found = new Map<string, User>();
+  for (const user of volumes.flatMap((volume) => usersToMove(view, volume))) {
+    const key = `${user.service.id}/${user.next.slot}`;
+    if (found.get(key)?.hasUsed !== true) found.set(key, user);
+  }
+  return [...found.values()];
+}
+
+/**
+ * The placement group, sorted by id: the volumes that must be on one node with `first`, because tasks mount them
+ * together.
+ */
+export function placementGroupOf(view: StoreView, first: Volume): Volume[] {
+  const needed = [...neededBy(view, first).values()];
+  const hasForeignUsers = needed.some(
+    (volume) => usersToMove(view, volume).length < usersOf(view, volume).length,
+  );
+  return needed
+    .filter((volume) => !hasForeignUsers || neededBy(view, volume).has(first.id))
+    .sort((a, b) => (a.id < b.id ? -1 : 1));
+}
+
+/** The volumes of other stacks that the group's services mount as foreign users. The group goes where they are. */
+export function foreignVolumesOf(view: StoreView, group: readonly Volume[]): Volume[] {
+  const ids = new Set(group.map(({ id }) => id));
+  return group.flatMap((volume) => mountedWith(view, volume)).filter(({ id }) => !ids.has(id));
+}
+
+function neededBy(view: StoreView, first: Volume): Map<string, Volume> {
+  const found = new Map([[first.id, first]]);
+  for (const volume of found.values()) {
+    for (const other of mountedWith(view, volume))
+      if (!found.has(other.id)) found.set(other.id, other);
+  }
+  return found;
+}
+
+function mountedWith(view: StoreView, volume: Volume): Volume[] {
+  return usersToMove(view, volume)
+    .flatMap((user) => [user.next, ...tasksOf(view, user).filter(isLive)])
+    .flatMap((task) => volumesOfTask(view, task))
+    .filter(({ home }) => home !== null);
+}

@@ -1,0 +1,161 @@
+import { rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import type { Owner } from "../../../api/syntax/project-files/archive.ts";
+import { overwrites } from "../../../api/syntax/project-files/marks.ts";
+import { publish } from "../../../base/atomic-file.ts";
+import type { Clock } from "../../../base/clock.ts";
+import type { Mount } from "../../../gen/skep/Mount.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
+import {
+  composeSlotOf,
+  managedFilesOf,
+  managedVolumeNameOf,
+} from "../../../model/mounts/managed-paths.ts";
+import { containerIdOf } from "../../../model/task-name.ts";
+import type { ContainerRuntime } from "../../../runtime/container-runtime.ts";
+import type { MountSpec } from "../../../runtime/container-spec.ts";
+import type { Copy } from "../../../worker/volumes/copies/copy.ts";
+import { seedFiles } from "../../../worker/volumes/copies/untouched.ts";
+import type { PlannedVolume } from "../../../worker/volumes/plan-mounts.ts";
+import type { Volumes } from "../../../worker/volumes/volumes.ts";
+import { createEntry, readFlags, statOf, withOpen } from "../project-files/entry-files.ts";
+import type { Files } from "../project-files/lay-files.ts";
+import { asideFor } from "../project-files/set-aside.ts";
+import type { NeighbourTask } from "../volumes/task-volumes.ts";
+import { fileAccess } from "./file-access.ts";
+import type { FileVersion } from "./file-versions.ts";
+import { chooseVersion, dropOtherVersions, readVersions } from "./file-versions.ts";
+import { managedMount } from "./managed-mounts.ts";
+
+export interface ManagedFilesDeps {
+  readonly volumes: Volumes;
+  readonly runtime: Pick<ContainerRuntime, "find" | "spec">;
+  readonly tasks: () => readonly NeighbourTask[];
+  readonly clock: Clock;
+}
+
+/** Lets `use` read what the project has for a path of the task. */
+export type WithFiles = <T>(path: string, use: (files: Files) => Promise<T>) => Promise<T>;
+
+/** Whether a prepared container has a file that would not be kept: one in memory, or one that was replaced since. */
+export async function hasOutdatedFile(task: Task, mounts: readonly MountSpec[]): Promise<boolean> {
+  for (const { target, source, isManaged } of mounts) {
+    const stats =
+      isManaged || managedFilesOf(task.spec).includes(target) ? await statOf(source) : undefined;
+    if (stats?.isFile() && (!isManaged || stats.nlink === 0)) return true;
+  }
+  return false;
+}
+
+/** The mount of a writable file. */
+export interface ManagedFile {
+  readonly mount: Mount;
+  /** Whether it is a file that a task has written, and the project has changed since. */
+  readonly isConflict: boolean;
+}
+
+/** Keeps the writable files of a project. Each is named by the hash of the version that it began as (decision 0096). */
+export class ManagedFiles {
+  readonly #deps: ManagedFilesDeps;
+
+  constructor(deps: ManagedFilesDeps) {
+    this.#deps = deps;
+  }
+
+  /** The mounts of the task's writable files. */
+  async filesOf(task: Task, withFiles: WithFiles): Promise<ManagedFile[]> {
+    const [composeSlot, { copies }] = [composeSlotOf(task), this.#deps.volumes];
+    const files: ManagedFile[] = [];
+    for (const path of composeSlot ? managedFilesOf(task.spec) : []) {
+      const wanted = await withFiles(path, versionOf);
+      if (!composeSlot || wanted === "") continue;
+      const copy = copies.underName(managedVolumeNameOf(composeSlot, path));
+      const found =
+        copy && !overwrites(task.spec?.container?.labels, path) ? await this.#versionsIn(copy) : [];
+      const subpath = chooseVersion(found, wanted);
+      files.push({
+        mount: managedMount(composeSlot, path, copies, { subpath, noCopy: true }),
+        isConflict: subpath !== wanted,
+      });
+    }
+    return files;
+  }
+
+  /** For a task that starts: takes all other versions out of the volume. Returns whether `prepared` has the right one. */
+  async settle(
+    task: Task,
+    { source: name, volume }: Mount,
+    prepared: MountSpec | undefined,
+  ): Promise<boolean> {
+    const { copies } = this.#deps.volumes;
+    return await copies.change(name, async () => {
+      const [copy, chosen = ""] = [copies.underName(name), volume?.subpath];
+      if (!copy || !prepared) return false;
+      const own = await statOf(join(copy.dataPath, chosen));
+      if (!own || own.ino !== (await statOf(prepared.source))?.ino) return false;
+      const found = await this.#versionsIn(copy);
+      await seedFiles(copy.dataPath, () =>
+        dropOtherVersions(copy.dataPath, found, chosen, asideFor(this.#deps, task, name)),
+      );
+      return true;
+    });
+  }
+
+  /** Writes the project's file, unless the volume has this version. The caller has the volume's lock. */
+  async furnish(
+    task: Task,
+    mount: PlannedVolume,
+    root: string,
+    user: Owner,
+    files: Files,
+  ): Promise<void> {
+    const place = join(root, mount.subpath);
+    for await (const { entry, chunks } of files.read()) {
+      const owner = entry.owner ?? user;
+      if (!(await statOf(place))?.isFile())
+        await put(place, (draft) => createEntry(draft, entry, chunks, owner, files.time));
+      await withOpen(place, readFlags, async (file) => {
+        const isShared = this.#isUsedByOtherService(task, mount.name);
+        const access = fileAccess(await file.stat(), { ...owner, mode: entry.mode }, isShared);
+        await file.chown(access.uid, access.gid);
+        await file.chmod(access.mode & 0o7777);
+      });
+      break;
+    }
+  }
+
+  #isUsedByOtherService({ serviceId }: Task, volume: string): boolean {
+    const { volumes, tasks } = this.#deps;
+    const containerIds = volumes.users.of(volume).map(({ containerId }) => containerId);
+    return tasks().some(
+      ({ task }) => task.serviceId !== serviceId && containerIds.includes(containerIdOf(task.id)),
+    );
+  }
+
+  async #versionsIn({ name, dataPath }: Copy): Promise<FileVersion[]> {
+    const { volumes, runtime } = this.#deps;
+    const mounts = volumes.users
+      .runningWith(name)
+      .flatMap((id) => (runtime.find(id)?.state === "running" ? runtime.spec(id).mounts : []))
+      .filter(({ volume }) => volume === name);
+    return await readVersions(
+      dataPath,
+      await Promise.all(mounts.map(async ({ source }) => (await statOf(source))?.ino)),
+    );
+  }
+}
+
+/** The hash of a file of the project; "" for a folder. */
+export async function versionOf(files: Files): Promise<string> {
+  for await (const { entry } of files.read())
+    return entry.type === "file" && /^[0-9a-f]{64}$/.test(entry.content) ? entry.content : "";
+  return "";
+}
+
+/** Replaces a file. The draft lies outside the volume, where no container can reach it. */
+export async function put(place: string, write: (draft: string) => Promise<void>): Promise<void> {
+  const draft = join(dirname(dirname(place)), "draft");
+  await rm(draft, { force: true });
+  await write(draft);
+  await publish(draft, place);
+}

@@ -1,0 +1,187 @@
+import { stat } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { failedPrecondition } from "../../../base/errors.ts";
+import type { Mount } from "../../../gen/skep/Mount.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
+import { mountPointsOf, pathsInside } from "../../../model/managed/mount-points.ts";
+import {
+  type ComposeSlot,
+  composeSlotOf,
+  isOfCompose,
+  managedFilesOf,
+  managedFoldersOf,
+  managedVolumeNameOf,
+  namesManagedVolume,
+  targetOf,
+} from "../../../model/mounts/managed-paths.ts";
+import { containerIdOf } from "../../../model/task-name.ts";
+import type { MountSpec } from "../../../runtime/container-spec.ts";
+import type { PrepareMounts } from "../../../worker/volumes/mount-preparer.ts";
+import { openSubpath } from "../../../worker/volumes/subpath.ts";
+import { anonymousVolumeName } from "../../../worker/volumes/volume.ts";
+import { makeParents } from "../project-files/entry-files.ts";
+import { asideFor } from "../project-files/set-aside.ts";
+import type { NeighbourTask, TaskVolumes, TaskVolumesDeps } from "../volumes/task-volumes.ts";
+import { copyIntoMount, isCopied, markCopied, markCopyOutdated } from "./copy-into-mount.ts";
+import {
+  type Source,
+  sourcesOf,
+  volumeMount,
+  withManagedMounts,
+  withoutFill,
+} from "./managed-mounts.ts";
+import { type NamingDeps, nameVolume } from "./name-volume.ts";
+
+export interface ManagedFoldersDeps extends NamingDeps, TaskVolumesDeps {
+  readonly taskVolumes: Pick<TaskVolumes, "beforeStart">;
+}
+
+/** Gives tasks the folders that their predecessors have written. Requests have the mounts of the task's spec. */
+export class ManagedFolders {
+  readonly #deps: ManagedFoldersDeps;
+
+  constructor(deps: ManagedFoldersDeps) {
+    this.#deps = deps;
+  }
+
+  /** The request with a named volume for each managed folder. */
+  async prepare(task: Task, request: PrepareMounts): Promise<PrepareMounts> {
+    const composeSlot = composeSlotOf(task);
+    if (composeSlot !== undefined) await this.#adoptAnonymousVolumes(task, composeSlot);
+    const mounts = withManagedMounts(task, request, this.#deps.volumes.copies);
+    return { ...request, mounts, mountPoints: mountPointsOf(task.spec, request.mounts) };
+  }
+
+  /** Copies managed volumes into new mounts. Returns whether the prepared container must be created again to see its data. */
+  async beforeStart(task: Task, request: PrepareMounts, signal: AbortSignal): Promise<boolean> {
+    const composeSlot = composeSlotOf(task);
+    if (!isOfCompose(task.spec)) return false;
+    const { volumes, runtime } = this.#deps;
+    if (composeSlot !== undefined) await this.#adoptAnonymousVolumes(task, composeSlot);
+    const actual = runtime.spec(request.containerId).mounts;
+    const preparedFor = (mount: Mount) => actual.find(({ target }) => target === targetOf(mount));
+    let isOutdated = false;
+    for (const source of sourcesOf(task, request.mounts, volumes.copies)) {
+      const prepared = preparedFor(source.mount);
+      if (prepared && (await this.#copyIntoMount(task, request, source, prepared, signal)))
+        isOutdated = true;
+    }
+    for (const mount of this.mountsOf(task, request)) {
+      if (mount.type !== "VOLUME" || !mount.source) continue;
+      if ((preparedFor(mount)?.volume ?? mount.source) !== mount.source) isOutdated = true;
+      const copy = volumes.copies.underName(mount.source);
+      if (copy && composeSlot && namesManagedVolume(composeSlot, mount))
+        await markCopyOutdated(copy.dataPath);
+    }
+    return isOutdated;
+  }
+
+  /** The mounts that a prepared container should have, with those of its managed files. */
+  mountsOf(task: Task, { containerId, mounts }: PrepareMounts): Mount[] {
+    const { volumes, runtime } = this.#deps;
+    const actual = runtime.spec(containerId).mounts.filter(({ volume }) => volume !== undefined);
+    const imageVolumes = actual.map(({ target }) => target);
+    const files = actual.filter(({ target }) => managedFilesOf(task.spec).includes(target));
+    return [
+      ...withManagedMounts(task, { mounts, imageVolumes }, volumes.copies),
+      ...files.map(({ volume = "", target }) => volumeMount(volume, target, { noCopy: true })),
+    ];
+  }
+
+  // If the slot's last container came from `stack deploy`, its anonymous volumes are renamed to managed ones.
+  async #adoptAnonymousVolumes({ serviceId, slot }: Task, composeSlot: ComposeSlot): Promise<void> {
+    const { runtime, tasks, volumes } = this.#deps;
+    const ran = tasks()
+      .filter(({ task }) => task.serviceId === serviceId && task.slot === slot)
+      .flatMap(({ task }) => {
+        const info = runtime.find(containerIdOf(task.id));
+        return info?.startedAtMs
+          ? { task, endMs: info.exit?.finishedAtMs ?? Number.MAX_VALUE }
+          : [];
+      });
+    const last = ran.sort((a, b) => b.endMs - a.endMs)[0]?.task;
+    if (last === undefined) return;
+    for (const path of anonymousPathsOf(last, this.#deps)) {
+      const present = volumes.copies.underName(managedVolumeNameOf(composeSlot, path));
+      if (!present || present.isUntouched)
+        await nameVolume(containerIdOf(last.id), composeSlot, path, this.#deps);
+    }
+  }
+
+  /** Copies a managed volume into the mount that has replaced it. Returns whether the container must be recreated. */
+  async #copyIntoMount(
+    task: Task,
+    request: PrepareMounts,
+    { from: { name, dataPath }, path, mount, recorded }: Source,
+    prepared: MountSpec,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const { volumes, taskVolumes, agent, tasks } = this.#deps;
+    const { copies, users } = volumes;
+    if (!recorded && (await isCopied(dataPath))) return false;
+    // Wait for the source's writers to stop, so that the copy includes their last writes.
+    const isWriter = ({ task: other }: NeighbourTask) =>
+      other.id !== task.id && users.runningWith(name).includes(containerIdOf(other.id));
+    if (recorded && tasks().some(isWriter)) {
+      request.waiter?.onWait?.(
+        `waiting for the tasks with volume ${name} to stop, to copy it to ${path}`,
+      );
+      await agent.until(() => !tasks().some(isWriter), signal);
+      request.waiter?.onWait?.("");
+    }
+    if (copies.underName(name) === undefined) return true; // Another task has moved it meanwhile.
+    const sourceAndDestination = [mount, volumeMount(name, join(path, name), {})].map(withoutFill);
+    await taskVolumes.beforeStart({ ...request, mounts: sourceAndDestination }, task, signal);
+    const beforeCopy = (): void => {
+      if (users.runningWith(name).length > 0) {
+        const message = `volume ${name} is in use, so its data cannot be copied into the new mount at ${path}; stop its containers, and deploy again`;
+        throw failedPrecondition(message);
+      }
+      request.waiter?.onWait?.(`copying volume ${name} into the new mount at ${path}`);
+    };
+    const copyData = async (): Promise<boolean> => {
+      const from = copies.underName(name);
+      if (from === undefined || from.isUntouched) return from === undefined;
+      const to = prepared.isManaged ? copies.underName(mount.source) : undefined;
+      const below = path.slice(prepared.target.length + 1);
+      const subpath = join(mount.volume?.subpath ?? "", below);
+      const [mountpoint, inside] = to ? [to.dataPath, subpath] : [prepared.source, below || "."];
+      if (!(await stat(mountpoint)).isDirectory()) return false;
+      await makeParents(mountpoint, `${inside}/file`);
+      const opened = openSubpath({ name: mount.source, mountpoint }, inside);
+      const destination = {
+        id: join(to?.id ?? mount.source, subpath),
+        folder: opened.path,
+        mountPoints: pathsInside(path, mountPointsOf(task.spec, request.mounts)),
+        staging: to
+          ? join(dirname(to.dataPath), "fill")
+          : join(opened.path, `.skep-fill-${from.id}`),
+        isRetry: recorded?.isRetry === true,
+        setAside: asideFor(this.#deps, task, join(mount.source, subpath)),
+      };
+      if (
+        !(await copyIntoMount(from.dataPath, destination, beforeCopy, signal).finally(() =>
+          opened.close(),
+        ))
+      )
+        return false;
+      // The source may go only if the leader has recorded the destination, where a rollback then finds the data.
+      if (recorded?.heir?.name === mount.source) await copies.folders.discard(from);
+      else await markCopied(from.dataPath, destination);
+      request.waiter?.onWait?.("");
+      return true;
+    };
+    return await copies.change(mount.source, () => copies.change(name, copyData));
+  }
+}
+
+/** The managed paths at which a task's container has an anonymous volume. */
+export function anonymousPathsOf(task: Task, { runtime }: NamingDeps): string[] {
+  const id = containerIdOf(task.id);
+  const paths = runtime
+    .spec(id)
+    .mounts.flatMap(({ volume, target }) =>
+      volume === anonymousVolumeName(id, target) ? target : [],
+    );
+  return managedFoldersOf(task.spec, paths).filter((path) => paths.includes(path));
+}

@@ -1,0 +1,93 @@
+import { sleep } from "../../../base/clock.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
+import { composeSlotOf } from "../../../model/mounts/managed-paths.ts";
+import { containerIdOf } from "../../../model/task-name.ts";
+import { volumeNamed } from "../../../model/volumes/task-volumes.ts";
+import type { ContainerRuntime } from "../../../runtime/container-runtime.ts";
+import type { Executor } from "../../../worker/executor/executor.ts";
+import type { Copy } from "../../../worker/volumes/copies/copy.ts";
+import type { TaskVolumesDeps } from "../volumes/task-volumes.ts";
+
+/** The leader records nothing if the service has dropped the path. The task's end is then reported after this time. */
+const recordTimeoutMs = 5_000;
+const pollMs = 50;
+
+export interface ShutdownWritesDeps extends TaskVolumesDeps {
+  readonly runtime: Pick<ContainerRuntime, "find" | "spec" | "stop">;
+  readonly expectRestart: Executor["expectRestart"];
+}
+
+/** Passes on what a task writes to a managed volume for the first time while it stops (decision 0216). */
+export class ShutdownWrites {
+  readonly #deps: ShutdownWritesDeps;
+  /** By the id of a stopping task: its volumes that had no data when the stop began. */
+  readonly #unwritten = new Map<string, string[]>();
+
+  constructor(deps: ShutdownWritesDeps) {
+    this.#deps = deps;
+  }
+
+  async beforeStop(task: Task): Promise<void> {
+    if (this.#unwritten.has(task.id)) return;
+    const unwritten = (await this.#readVolumes(task)).filter(({ isUntouched }) => isUntouched);
+    this.#unwritten.set(
+      task.id,
+      unwritten.map(({ name }) => name),
+    );
+  }
+
+  /** Resolves when the task's end may be reported, which lets a stop-first successor start. */
+  async afterEnd(task: Task): Promise<void> {
+    const unwritten = this.#unwritten.get(task.id);
+    this.#unwritten.delete(task.id);
+    if (unwritten === undefined) return;
+    const written = (await this.#readVolumes(task)).flatMap(({ name, isUntouched }) =>
+      isUntouched ? [] : name,
+    );
+    for (const name of written)
+      if (unwritten.includes(name)) await this.#restartSuccessors(task, name);
+    if (task.slot > 0 && task.desiredState === "SHUTDOWN")
+      await this.#untilRecorded(written.filter((name) => !volumeNamed(task, name)));
+  }
+
+  /** Reads the task's managed volumes from disk. */
+  async #readVolumes(task: Task): Promise<Copy[]> {
+    const { runtime, volumes } = this.#deps;
+    const id = containerIdOf(task.id);
+    if (composeSlotOf(task) === undefined || runtime.find(id) === undefined) return [];
+    const names = runtime
+      .spec(id)
+      .mounts.flatMap(({ volume }) => volume ?? [])
+      .filter((name) => volumes.copies.underName(name)?.isUntouched !== undefined);
+    // Unlike `look`, `change` waits for a read that is under way, and reports the result at once.
+    for (const name of names.filter((name) => volumes.copies.underName(name)?.isUntouched))
+      await volumes.copies.change(name, async () => {});
+    return names.flatMap((name) => volumes.copies.underName(name) ?? []);
+  }
+
+  /** A start-first successor has loaded an empty volume. It is killed, because a graceful stop would save over the data. */
+  async #restartSuccessors(ended: Task, volume: string): Promise<void> {
+    const { runtime, volumes, tasks, expectRestart, log } = this.#deps;
+    const startedAtMs = ({ id }: Task) => runtime.find(containerIdOf(id))?.startedAtMs ?? 0;
+    for (const { task } of tasks()) {
+      const id = containerIdOf(task.id);
+      const isSuccessor =
+        task.serviceId === ended.serviceId &&
+        task.slot === ended.slot &&
+        startedAtMs(task) > startedAtMs(ended);
+      if (!isSuccessor || !volumes.users.runningWith(volume).includes(id) || !expectRestart(id))
+        continue;
+      log.info({ taskId: task.id, volume }, "restarting a task to load what its predecessor saved");
+      await runtime.stop(id, { signal: "SIGKILL", graceMs: 0 });
+    }
+  }
+
+  /** Before the leader records a home, it replaces a successor that it has placed on another node. */
+  async #untilRecorded(names: readonly string[]): Promise<void> {
+    const { volumes, clock } = this.#deps;
+    const hasHome = (name: string) =>
+      volumes.homes.names().includes(name) || volumes.homes.elsewhere(name);
+    const deadlineMs = clock.monotonic() + recordTimeoutMs;
+    while (!names.every(hasHome) && clock.monotonic() < deadlineMs) await sleep(clock, pollMs);
+  }
+}

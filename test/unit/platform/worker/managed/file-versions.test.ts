@@ -1,0 +1,36 @@
+import assert from "node:assert/strict";
+import {
+  chooseVersion,
+  type FileVersion,
+} from "../../../../../src/platform/worker/managed/file-versions.ts";
+
+const written = (name: string, more: Partial<FileVersion> = {}): FileVersion => ({
+  ...{ name, content: "of a task", isCandidate: true, isInUse: false, changedMs: 0 },
+  ...more,
+});
+const unwritten = (name: string, more: Partial<FileVersion> = {}) =>
+  written(name, { content: name, isCandidate: false, ...more });
+
+const rows = [
+  ["the project's in an empty volume", [], "new"],
+  ["the project's in place of an unwritten one", [unwritten("old", { isInUse: true })], "new"],
+  ["a written one", [written("old")], "old"],
+  ["one that was written after the task was prepared", [written("old"), unwritten("new")], "old"],
+  ["the project's if it has got the task's changes", [written("old", { content: "new" })], "new"],
+  ["of those of 0.5.0, the one in use", [written("new"), written("old", { isInUse: true })], "old"],
+  [
+    "of those of 0.5.0, else the task's own",
+    [written("old"), unwritten("new", { isCandidate: true })],
+    "new",
+  ],
+  [
+    "of those of 0.5.0, else the last one",
+    [written("first"), written("old", { changedMs: 1 })],
+    "old",
+  ],
+] as const;
+
+describe("the writable file that a task gets", () => {
+  for (const [name, found, want] of rows)
+    it(`is ${name}`, () => assert.equal(chooseVersion(found, "new"), want));
+});
