@@ -128,7 +128,7 @@ describe("each kind of storage, in a cluster that began with 0.6.0", function ()
   after(() => cluster?.destroy());
 
   it("restarts no task in the upgrade and the next deploy, and keeps each marker", async () => {
-    const taskIds = async () => (await old.tasks()).map(({ ID }) => ID).sort();
+    const taskIds = async () => new Set((await old.tasks()).map(({ ID }) => ID));
     const before = await taskIds();
     for (const node of cluster.daemons) await node.restartAs(projectRoot);
     await database(postgres("db", "pg")).skep(deploy);

@@ -10,9 +10,9 @@ export function stackOfTask({ serviceAnnotations }: TaskOfSlot): string {
  * Pure: whether the first task is a foreign user of a volume that belongs to `other`'s stack. It decides from the
  * two tasks alone, because nodes do not have the volume's record.
  */
-export function isForeignUserOf(guest: TaskOfSlot, other: TaskOfSlot, name: string): boolean {
-  if (["", stackOfTask(other)].includes(stackOfTask(guest))) return false;
-  return claimOf(guest, name) < claimOf(other, name);
+export function isForeignUserOf(task: TaskOfSlot, other: TaskOfSlot, name: string): boolean {
+  if (["", stackOfTask(other)].includes(stackOfTask(task))) return false;
+  return claimOf(task, name) < claimOf(other, name);
 }
 
 // The label counts before the name. Only administrators make services without a stack.

@@ -138,11 +138,11 @@ function otherUserOn(view: StoreView, node: Node, volume: Volume): string {
   const start = `volume ${volume.name} on node ${hostnameOf(node)} is used by`;
   const [container] = activeCopyOn(node, volume.name)?.containers ?? [];
   if (container !== undefined) return `${start} container ${container}: remove that container`;
-  const guests = foreignTasksOn(view, volume, node.id);
+  const foreignTasks = foreignTasksOn(view, volume, node.id);
   const task = tasksNaming(view, node.id, volume.name).find(
     (candidate) =>
       isLive(candidate) &&
-      !guests.includes(candidate) &&
+      !foreignTasks.includes(candidate) &&
       !volumesOfTask(view, candidate).some(({ id }) => id === volume.id),
   );
   if (task === undefined) return "";

@@ -46,9 +46,9 @@ export class Evictions implements VolumePart {
     const { runtime, log } = this.#deps;
     try {
       await runtime.kill(containerIdOf(taskId), "SIGKILL");
-      log.warn({ taskId }, "killed a guest that held up the transfer of a volume");
+      log.warn({ taskId }, "killed a task of another stack that held up the transfer of a volume");
     } catch (error) {
-      log.debug({ taskId, err: errorMessage(error) }, "did not kill a guest of a volume");
+      log.debug({ taskId, err: errorMessage(error) }, "did not kill a foreign user of a volume");
     }
   }
 }

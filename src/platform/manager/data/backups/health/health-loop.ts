@@ -77,7 +77,7 @@ export class HealthLoop {
         if (access === undefined || work === undefined) continue;
         await this.#whileLeader(access, work);
       } catch (error) {
-        log.debug({ err: errorMessage(error) }, "a survey or check of the repository was given up");
+        log.debug({ err: errorMessage(error) }, "a scan or check of the repository was given up");
       }
       endedAtMs = clock.monotonic();
     }
