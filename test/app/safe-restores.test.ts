@@ -148,7 +148,7 @@ describe("restores of PostgreSQL and the services around it", function () {
       const { asked, outcome } = await shop.answer("volume restore shop_data", "y", () =>
         shop.skep("volume backup shop_data"),
       );
-      assert.deepEqual(listedIn(asked).sort(), ["shop_data", "shop_socket", "shop_wal"]);
+      assert.deepEqual(new Set(listedIn(asked)), new Set(["shop_data", "shop_socket", "shop_wal"]));
       assert.deepEqual(await state(), { db: "saved", uploads: "latest" });
       await shop.skep(must(/`skep (volume use .*)`/.exec(outcome)?.[1], outcome));
       assert.deepEqual(await state(), { db: "latest", uploads: "latest" });

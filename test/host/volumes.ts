@@ -43,6 +43,13 @@ export function checkVolumes(hosts: () => Hosts): void {
     await isWriting("debian13");
     await onManager("skep volume backup db-data");
     await isWriting("debian13");
+    // The second backup takes the unchanged file from the first.
+    await onManager("skep volume backup db-data");
+    assert.doesNotMatch(
+      await hosts().debian13.run("journalctl -u skepd -o cat"),
+      /next incremental backup|build on the last backup/,
+    );
+    await hosts().debian13.run("ls /var/lib/skep/volumes/.backup-baselines/*/_data/mark");
     await hosts().debian13.run(`rm ${data}/mark`);
     await onManager("skep volume restore db-data --node host1");
     await isWriting("debian12");
