@@ -1,3 +1,4 @@
+import type { FilesTarget } from "../api/syntax/project-files/marks.ts";
 import { archiveLabel, filesTargetOf, marksIn } from "../api/syntax/project-files/marks.ts";
 import type { Secret } from "../gen/skep/Secret.ts";
 import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
@@ -22,17 +23,21 @@ export function archiveImagesOfTask(
   );
 }
 
-/** The paths in a task's container at which files of its project are mounted. */
+/** The paths at which the node mounts a task's project files. Files for a volume have no effect without its mount. */
 export function projectPathsOf(spec: TaskSpec | null): string[] {
-  return (spec?.container?.secrets ?? []).flatMap(
-    ({ file }) => filesTargetOf(file?.name)?.path ?? [],
+  return filesTargetsOf(spec).flatMap(({ use, path }) =>
+    use === "lay" || use === "import" ? [] : path,
   );
+}
+
+function filesTargetsOf(spec: TaskSpec | null): FilesTarget[] {
+  return (spec?.container?.secrets ?? []).flatMap(({ file }) => filesTargetOf(file?.name) ?? []);
 }
 
 export function usesProjectFiles(spec: TaskSpec | null): boolean {
   const mounts = spec?.container?.mounts ?? [];
   return (
-    projectPathsOf(spec).length > 0 ||
+    filesTargetsOf(spec).length > 0 ||
     mounts.some(({ volume }) => marksIn(volume?.labels).folder !== undefined)
   );
 }

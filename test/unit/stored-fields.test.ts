@@ -36,6 +36,7 @@ const rules: Record<string, Rule> = {
   "MadeFolder.location": { ifLost: "the node reports it while a service mounts the path" },
   "MadeFolder.hasFilesElsewhere": { ifLost: "any node with files may replace an excluded home" },
   "Service.legacyMounts": { ifLost: "mounts without a recorded home are placed as in 0.6.0" },
+  "PathAnswer.hasOnlyHiddenFiles": { ifLost: "the node reports it to the next leader" },
   "PathAnswer.location": { ifLost: "the node reports it to the next leader" },
   "PathAnswer.isEmpty": { ifLost: "the node reports it to the next leader" },
   "Problem.site": { ifLost: "it is computed with each list of problems" },

@@ -21,6 +21,11 @@ export function hasFilesAt(node: Node | undefined, path: string): boolean {
   return hasPath(node, path) && !pathAnswerOf(node, path)?.isEmpty;
 }
 
+/** Whether it also has more than dotfiles there, which provisioning leaves in otherwise empty folders. */
+export function hasVisibleFilesAt(node: Node | undefined, path: string): boolean {
+  return hasFilesAt(node, path) && !pathAnswerOf(node, path)?.hasOnlyHiddenFiles;
+}
+
 /** Whether an answer can be expected of the node. Older nodes give none. */
 export function answersPaths(node: Node): boolean {
   return node.status?.state !== "DOWN" && Boolean(inventoryOf(node)?.hostPaths);

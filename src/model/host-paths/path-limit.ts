@@ -16,7 +16,14 @@ import type { HostMount, SlotWriter } from "./host-mounts.ts";
 import { hostMountsOf, isLocalOn, nodesDefining } from "./host-mounts.ts";
 import { overlapsOnNodes } from "./locations.ts";
 import { hasLegacyFailover } from "./older-versions/legacy-mounts.ts";
-import { answersPaths, hasFilesAt, hasPath, pathAnswerOf, pathKindOn } from "./path-answers.ts";
+import {
+  answersPaths,
+  hasFilesAt,
+  hasPath,
+  hasVisibleFilesAt,
+  pathAnswerOf,
+  pathKindOn,
+} from "./path-answers.ts";
 import type { PathHome } from "./path-homes.ts";
 import { homeOn, nodeOfHome, ownHomeOf, sharedHomeOf } from "./path-homes.ts";
 import {
@@ -193,9 +200,10 @@ function destinationsOf(
     !hasFilesAt(homeNode, path) &&
     !isDatabase(service.spec);
   if (isUnused) return holders;
+  const mayHaveCopy = hasVisibleFilesAt(homeNode, path) ? hasVisibleFilesAt : hasFilesAt;
   return holders.filter(
     (node) =>
-      hasFilesAt(node, path) &&
+      mayHaveCopy(node, path) &&
       (namesOneNode || !home.hasFilesElsewhere || !isLocalOn(node, hostMount)),
   );
 }
@@ -210,8 +218,10 @@ function firstPlacement(request: PathRequest): PathLimit | undefined {
   if (remote.length > 0) return remote.length < holders.length ? only(path, remote) : undefined;
   const waiting = awaitAnswers(request);
   if (waiting !== undefined || holders.length === 0) return waiting;
-  const withFiles = holders.filter((node) => hasFilesAt(node, path));
-  return { ...only(path, withFiles.length > 0 ? withFiles : holders), pinnedPaths: [path] };
+  const withFiles = [hasVisibleFilesAt, hasFilesAt]
+    .map((hasFiles) => holders.filter((node) => hasFiles(node, path)))
+    .find((nodes) => nodes.length > 0);
+  return { ...only(path, withFiles ?? holders), pinnedPaths: [path] };
 }
 
 /** The limit of a mount without a home: any node that has the path. A folder that a task creates gets a home. */

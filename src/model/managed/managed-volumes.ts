@@ -161,7 +161,7 @@ export function managedVolumesOf(
   const namedPaths = (spec?.container?.mounts ?? [])
     .filter((mount) => namesManagedVolume(composeSlot, mount))
     .map(targetOf);
-  const paths = [...keptPathsOf(spec, [...(ofImage ?? []), ...guessed]), ...namedPaths];
+  const paths = [...managedPathsOf(spec, [...(ofImage ?? []), ...guessed]), ...namedPaths];
   const named = namedVolumesOf({ ...task, kept: null });
   const tasks = view.tasksOfSlot(service.id, slot);
   const plain = { slot, isSource: false, isRetry: false };
@@ -207,7 +207,7 @@ export function destinationMountOf(task: TaskOfSlot, name: string): Mount | unde
 
 /** Pure: the managed paths of a task, as far as its node has reported its image. */
 export function managedPathsOn(node: Node | undefined, { spec }: Pick<Task, "spec">): string[] {
-  return keptPathsOf(spec, imageVolumesOf(node ? [node] : [], spec) ?? []);
+  return managedPathsOf(spec, imageVolumesOf(node ? [node] : [], spec) ?? []);
 }
 
 /** Pure: the VOLUME paths of the spec's image; undefined if neither the nodes nor the plan know it. */
@@ -238,7 +238,7 @@ export function isInService({ status, desiredState }: Task): boolean {
   return status?.state === "RUNNING" && desiredState === "RUNNING";
 }
 
-function keptPathsOf(spec: TaskSpec | null, imageVolumes: readonly string[]): string[] {
+function managedPathsOf(spec: TaskSpec | null, imageVolumes: readonly string[]): string[] {
   return [...managedFoldersOf(spec, imageVolumes), ...managedFilesOf(spec)];
 }
 

@@ -19,7 +19,7 @@ export interface ComposeSlot {
   readonly spec: TaskSpec | null;
 }
 
-type Keeping = Pick<Task, "spec" | "serviceAnnotations" | "slot"> &
+type TaskIdentity = Pick<Task, "spec" | "serviceAnnotations" | "slot"> &
   Partial<Pick<Task, "jobIteration">>;
 
 /** Whether the spec has Compose's meaning. This is cheap enough for every task. */
@@ -27,8 +27,8 @@ export function isOfCompose(spec: TaskSpec | null | undefined): boolean {
   return spec?.container?.labels[composeServiceLabel] !== undefined;
 }
 
-/** Undefined for a task that keeps nothing: one with Swarm's meaning, a job's, or that of `service run`. */
-export function composeSlotOf(task: Keeping): ComposeSlot | undefined {
+/** Undefined for a task without managed volumes: one with Swarm's meaning, a job's, or that of `service run`. */
+export function composeSlotOf(task: TaskIdentity): ComposeSlot | undefined {
   const key = task.spec?.container?.labels[composeServiceLabel];
   if (key === undefined || task.jobIteration) return undefined;
   const { name = "", labels = {} } = task.serviceAnnotations ?? {};
@@ -79,7 +79,7 @@ export function wantedNameOf(spare: string): string | undefined {
   return /^(.+)\.[0-9a-f]{12}$/.exec(spare)?.[1];
 }
 
-/** Pure: the folders that are kept: mounts without a name, and each VOLUME that nothing is mounted at. */
+/** Pure: the folders that get managed volumes: mounts without a name, and each VOLUME that nothing is mounted at. */
 export function managedFoldersOf(
   spec: TaskSpec | null,
   imageVolumes: readonly string[],
@@ -92,7 +92,7 @@ export function managedFoldersOf(
   return [...new Set([...mounts.filter(isUnnamed).map(targetOf), ...unmounted])];
 }
 
-/** The paths of the project's writable files. Only the node can tell them from folders, which are not kept. */
+/** The paths of the project's writable files. Only the node can tell them from folders, which do not persist. */
 export function managedFilesOf(spec: TaskSpec | null): string[] {
   return (spec?.container?.secrets ?? []).flatMap(({ file }) => {
     const target = filesTargetOf(file?.name);
@@ -100,7 +100,7 @@ export function managedFilesOf(spec: TaskSpec | null): string[] {
   });
 }
 
-/** The mounts that take over what was kept at their paths. */
+/** The mounts that take over the data of managed volumes at their paths. */
 export function destinationMountsOf(
   composeSlot: ComposeSlot | undefined,
   mounts = composeSlot?.spec?.container?.mounts,
@@ -116,7 +116,7 @@ export function destinationMountsOf(
     );
 }
 
-export function destinationMountAt(task: Keeping, path: string): Mount | undefined {
+export function destinationMountAt(task: TaskIdentity, path: string): Mount | undefined {
   return destinationMountsOf(composeSlotOf(task)).find((mount) => targetOf(mount) === path);
 }
 

@@ -48,7 +48,7 @@ export function anchorOf(view: VolumeView, task: Task): Anchor {
     return { kind: "free", preferred: preferred || unusedHomeOf(view, service, task) };
   }
   const volumes = volumesOfTask(view, task);
-  if (volumes.length < tracked.length) return briefWait; // The volume loop has yet to record other.
+  if (volumes.length < tracked.length) return briefWait; // The volume loop has yet to record one.
   const anchors = volumes.map((volume) => anchorAt(view, volume, task, last));
   const waits = anchors.filter((anchor) => anchor.kind === "wait");
   const wait = waits.find(({ explanation }) => explanation !== "") ?? waits[0];

@@ -22,6 +22,26 @@ describe("the kind of a host's path", () => {
     "/dev/null": "PATH_SYSTEM",
     "/proc": "PATH_SYSTEM",
   };
+  it("tells where a symlink into a share leads", async () => {
+    const mounts = parseMountTable(`2 1 0:9 / ${folder} rw - nfs4 files:/export rw`);
+    assert.equal((await lookAt(join(folder, "link"), mounts))?.location, "files:/export/share");
+  });
+
+  it("tells an empty folder from one with dotfiles, and ignores lost+found", async () => {
+    const found = [];
+    for (const name of ["lost+found", ".cache", "rows"]) {
+      mkdirSync(join(folder, "disk", name), { recursive: true });
+      const { isEmpty = false, hasOnlyHiddenFiles = false } =
+        (await lookAt(join(folder, "disk"), [])) ?? {};
+      found.push([isEmpty, hasOnlyHiddenFiles]);
+    }
+    assert.deepEqual(found, [
+      [true, false],
+      [false, true],
+      [false, false],
+    ]);
+  });
+
   for (const [path, want] of Object.entries(kinds)) {
     it(`is ${want} for ${path}`, async () => {
       const mounts = parseMountTable(`2 1 0:9 / ${folder}/share rw - nfs4 files:/share rw`);

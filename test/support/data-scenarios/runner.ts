@@ -222,7 +222,7 @@ export class ScenarioRunner {
     if (this.#hasRenewed && / -V|rollback/.test(line)) this.#oracle.expectRenewal();
     const before = await driver.containers();
     this.#oracle.beginCommand(isExcused);
-    const specs = fault ? undefined : await this.#serviceSpecs();
+    const specs = fault === undefined ? await this.#serviceSpecs() : undefined;
     const { isOk, output } = await driver.skep(line);
     this.#transcript.push(`$ skep ${line}`, output);
     this.#events.push(`${/^\w+( \w+)?/.exec(line)?.[0]} ${isOk ? "succeeds" : "fails"}`);

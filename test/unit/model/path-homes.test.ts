@@ -21,6 +21,7 @@ import {
 
 const answers: Record<string, PathAnswerInput> = {
   files: {},
+  dotfiles: { hasOnlyHiddenFiles: true },
   empty: { isEmpty: true },
   none: { kind: "PATH_MISSING" },
   share: { kind: "PATH_SHARED" },
@@ -60,6 +61,7 @@ const definition = {
 table("the first task with a host path", limitFor, {
   "is pinned although all nodes have files": [[db(), hosts("files files")], "anywhere, pinned"],
   "goes to the files": [[db(device), hosts("empty files none")], "node2, pinned"],
+  "prefers them to dotfiles": [[db(), hosts("dotfiles files")], "node2, pinned"],
   "waits for all answers": [[db(), hosts("empty silent")], "waits"],
   "is pinned to a disk": [
     [
@@ -123,6 +125,10 @@ table("a task whose host path has a home", limitFor, {
   "does if a constraint names their node": [
     [db("/srv", seeded, { on: 2 }), hosts("files files")],
     "anywhere, pinned",
+  ],
+  "takes no dotfiles for a copy": [
+    [db("/srv", seeded, { on: 2 }), hosts("files dotfiles")],
+    "waits",
   ],
   "leaves an empty folder": [
     [db("/srv", home(), elsewhere), hosts("empty empty")],

@@ -52,6 +52,14 @@ export class ManagedFolders {
     return { ...request, mounts, mountPoints: mountPointsOf(task.spec, request.mounts) };
   }
 
+  /** The task's new volumes that may yet receive what a running predecessor writes. They must stay empty until then. */
+  pendingDestinations(task: Task, { mounts }: PrepareMounts): string[] {
+    const { copies, users } = this.#deps.volumes;
+    return sourcesOf(task, mounts, copies).flatMap(({ from, mount }) =>
+      users.runningWith(from.name).length > 0 ? mount.source : [],
+    );
+  }
+
   /** Copies managed volumes into new mounts. Returns whether the prepared container must be created again to see its data. */
   async beforeStart(task: Task, request: PrepareMounts, signal: AbortSignal): Promise<boolean> {
     const composeSlot = composeSlotOf(task);

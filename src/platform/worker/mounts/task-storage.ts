@@ -18,13 +18,18 @@ export function createTaskStorage(
 ): TaskStorage {
   const volumes = new TaskVolumes(deps);
   const files = new TaskFiles(deps);
-  const kept = new ManagedFolders({ ...deps, taskVolumes: volumes });
+  const folders = new ManagedFolders({ ...deps, taskVolumes: volumes });
   const shutdownWrites = new ShutdownWrites(deps);
   const inMemory = new FilesInMemory(deps, (task, signal) => files.filesOf(task, signal));
   return {
     prepare(request, task, user, signal) {
       const prepare = async (wanted: PrepareMounts) =>
-        await volumes.prepare(await kept.prepare(task, wanted), task, signal);
+        await volumes.prepare(
+          await folders.prepare(task, wanted),
+          task,
+          signal,
+          folders.pendingDestinations(task, wanted),
+        );
       return usesProjectFiles(task.spec)
         ? files.prepare(task, user, request, signal, prepare)
         : prepare(request);
@@ -35,10 +40,10 @@ export function createTaskStorage(
         mounts.filter(({ volume }) => volume !== undefined),
       ),
     async beforeStart(request, task, signal, prepareAgain) {
-      if (await kept.beforeStart(task, request, signal)) await prepareAgain();
+      if (await folders.beforeStart(task, request, signal)) await prepareAgain();
       for (let round = 1; ; round += 1) {
         await volumes.beforeStart(
-          { ...request, mounts: kept.mountsOf(task, request) },
+          { ...request, mounts: folders.mountsOf(task, request) },
           task,
           signal,
         );

@@ -39,8 +39,16 @@ export class TaskVolumes {
     this.#deps = deps;
   }
 
-  /** See `Volumes.prepare`. Throws FAILED_PRECONDITION if this node lacks the valid copy of a volume. */
-  async prepare(request: PrepareMounts, task: Task, signal: AbortSignal): Promise<MountSpec[]> {
+  /**
+   * See `Volumes.prepare`. The volumes in `filledAtStart` get the image's files only when the task starts. Throws
+   * FAILED_PRECONDITION if this node lacks the valid copy of a volume.
+   */
+  async prepare(
+    request: PrepareMounts,
+    task: Task,
+    signal: AbortSignal,
+    filledAtStart: readonly string[] = [],
+  ): Promise<MountSpec[]> {
     const mounts = this.#localVolumes(request);
     await this.#untilUnblocked(task, mounts, signal, () => this.#findBlocker(task, mounts));
     let isFilled = true;
@@ -49,9 +57,10 @@ export class TaskVolumes {
       const blocker = this.#findBlocker(task, mount);
       if (blocker !== undefined) throw new ClusterError("ABORTED", blocker.reason);
       // The image's files and owners must not appear under a predecessor, which may yet stay after a failed update.
-      const mayFill = !this.#runningWith(mount, task).some(
+      const hasPredecessor = this.#runningWith(mount, task).some(
         (other) => other.isStopping || other.task.serviceId === task.serviceId,
       );
+      const mayFill = !hasPredecessor && !(mount.length > 0 && filledAtStart.includes(name));
       isFilled &&= mayFill;
       return { mayFill };
     };

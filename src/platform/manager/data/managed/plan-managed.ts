@@ -30,13 +30,16 @@ export const hostnamesMax = 256;
 export const nothingKept: Kept = { volumes: [], hostnames: [], superseded: [] };
 
 /** The objects that change. */
-export interface KeptPlan {
+export interface ManagedVolumesPlan {
   readonly services: readonly Service[];
   readonly tasks: readonly Task[];
 }
 
 /** Pure: brings `kept` of a service and its live tasks in line with the data that the nodes have. */
-export function planManagedVolumes(view: StoreView, service: Service | undefined): KeptPlan {
+export function planManagedVolumes(
+  view: StoreView,
+  service: Service | undefined,
+): ManagedVolumesPlan {
   if (!service || service.pendingDelete || !(service.kept || isOfCompose(service.spec?.task)))
     return { services: [], tasks: [] };
   const found = findData(view, service);

@@ -15,7 +15,7 @@ import { isForeignUser } from "./foreign-users.ts";
 import { placementGroupOf, usersToMoveAll } from "./placement-group.ts";
 import { withPlannedConstraints } from "./stranded-users.ts";
 
-type NewUser = Pick<Service, "id" | "spec">;
+type NewUser = Pick<Service, "id" | "spec" | "kept">;
 
 /**
  * Pure: whether `skep deploy` brings the volume to a new user whose constraints exclude its node. That needs a node which
@@ -50,7 +50,7 @@ export function canMoveForDeploy(view: StoreView, volume: Volume, service: NewUs
 function isMountedByRelease(view: StoreView, service: NewUser, volumeName: string): boolean {
   const [release] = releasesOf(view, stackOfSpec(service.spec));
   const spec = release?.steps.find(({ name }) => name === service.spec?.annotations?.name)?.spec;
-  if (!spec || !mountsVolume({ id: service.id, spec }, volumeName)) return false;
+  if (!spec || !mountsVolume({ ...service, spec }, volumeName)) return false;
   return isDeepStrictEqual(
     spec.task?.placement?.constraints,
     service.spec?.task?.placement?.constraints,

@@ -1,7 +1,9 @@
 import type { Service } from "../../../../gen/skep/Service.ts";
+import { composeSlotOf, sharedVolumeNamesOf } from "../../../../model/mounts/managed-paths.ts";
 import { allows } from "../../../../model/volumes/allowed-nodes.ts";
 import { namedVolumesOf, taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
+import { planManagedVolumes } from "../managed/plan-managed.ts";
 import { duplicateVolumeWarnings } from "./spec-warnings.ts";
 import { planUsers } from "./users.ts";
 import { putVolume } from "./volume-reconciler.ts";
@@ -11,7 +13,9 @@ import { putVolume } from "./volume-reconciler.ts";
  * shows that, because users are recorded only later. This records them, so `scratch` must never be committed.
  */
 export function jointWarnings(scratch: Transaction, services: readonly Service[]): string[] {
-  const users = services.filter((service) => namesOf(service).length > 0);
+  const users = services
+    .map((service) => withManagedVolumes(scratch, service))
+    .filter((service) => namesOf(service).length > 0);
   if (!users.some(({ spec }) => spec?.task?.placement?.constraints.length)) return [];
   const away = users.filter((service) => isExcludedFromHome(scratch, service));
   return [...users.filter((service) => !away.includes(service)), ...away].flatMap((service) => {
@@ -20,6 +24,14 @@ export function jointWarnings(scratch: Transaction, services: readonly Service[]
       putVolume(scratch, volume);
     return warnings;
   });
+}
+
+// A file that the service shares with others is a volume too, once it has been written.
+function withManagedVolumes(scratch: Transaction, service: Service): Service {
+  if (sharedVolumeNamesOf(composeSlotOf(taskOfSlot(service, 1))).length === 0) return service;
+  const [planned] = planManagedVolumes(scratch, service).services;
+  if (planned !== undefined) scratch.update("service", planned);
+  return planned ?? service;
 }
 
 function isExcludedFromHome(view: StoreView, service: Service): boolean {

@@ -18,9 +18,16 @@ const looksMax = 8;
 const locationGrowthMax = 128;
 /** A path that does not answer in this time keeps its last answer. */
 const timeoutMs = 4_000;
-/** Another process looks, because a file server that is gone would block the daemon. */
-const script =
-  '[ -e "$0" ] || exit 10; [ -d "$0" ] || [ -f "$0" ] || exit 11; realpath -- "$0" || exit; [ -f "$0" ] || [ -n "$(find -H "$0" -mindepth 1 -maxdepth 1 ! -name lost+found -print -quit 2>&1)" ] || exit 12';
+const exitCodes = { missing: 10, special: 11, empty: 12, onlyHidden: 13 };
+/** Prints the real path. It runs in another process, because a file server that is gone would block the daemon. */
+const script = `
+[ -e "$0" ] || exit ${exitCodes.missing}
+[ -d "$0" ] || [ -f "$0" ] || exit ${exitCodes.special}
+realpath -- "$0" || exit
+has() { [ -n "$(find -H "$0" -mindepth 1 -maxdepth 1 ! -name lost+found "$@" -print -quit 2>&1)" ]; }
+if [ -f "$0" ] || has ! -name '.*'; then exit 0; fi
+if has; then exit ${exitCodes.onlyHidden}; fi
+exit ${exitCodes.empty}`;
 
 /** Answers the leader's question for the sources of bind mounts. */
 export class HostPaths {
@@ -81,10 +88,14 @@ export async function lookAt(
 ): Promise<PathAnswer | undefined> {
   if (hasStandIn(path)) return { path, kind: "PATH_SYSTEM" };
   const result = await tryCommand("sh", ["-c", script, path], { timeoutMs }).catch(() => undefined);
-  if (result?.exitCode === 10) return { path, kind: "PATH_MISSING" };
-  if (result?.exitCode === 11) return { path, kind: "PATH_SYSTEM" };
-  const isEmpty = result?.exitCode === 12;
-  const real = isEmpty || result?.exitCode === 0 ? result.stdout.slice(0, -1) : undefined;
+  if (result?.exitCode === exitCodes.missing) return { path, kind: "PATH_MISSING" };
+  if (result?.exitCode === exitCodes.special) return { path, kind: "PATH_SYSTEM" };
+  const isEmpty = result?.exitCode === exitCodes.empty;
+  const hasOnlyHiddenFiles = result?.exitCode === exitCodes.onlyHidden;
+  const real =
+    isEmpty || hasOnlyHiddenFiles || result?.exitCode === 0
+      ? result.stdout.slice(0, -1)
+      : undefined;
   const mount = mountOf(mounts, real ?? path);
   if (mount && isShare(mount))
     return {
@@ -98,7 +109,13 @@ export async function lookAt(
       real,
     );
   const kind = isSystem ? "PATH_SYSTEM" : "PATH_LOCAL";
-  return { path, kind, ...(isEmpty && { isEmpty }), ...locationField(path, real) };
+  return {
+    path,
+    kind,
+    ...(isEmpty && { isEmpty }),
+    ...(hasOnlyHiddenFiles && { hasOnlyHiddenFiles }),
+    ...locationField(path, real),
+  };
 }
 
 function locationInShare(realPath: string, { source, mountPoint }: MountEntry): string {
