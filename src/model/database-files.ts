@@ -32,7 +32,7 @@ export interface DatabaseFiles {
 }
 
 /** How messages offer the override. */
-export const secondWriterAdvice = `to start it anyway, give it ${serviceLabels.secondWriter}=true under deploy.labels`;
+export const secondWriterAdvice = `to start it anyway, give it the service label ${serviceLabels.secondWriter}=true (in a compose file, under deploy.labels)`;
 
 const cache = new WeakMap<TaskSpec, { writer: Writer; files: DatabaseFiles | undefined }>();
 

@@ -1,6 +1,7 @@
 import { posix } from "node:path";
 import { programOf } from "./image-program.ts";
 import type { Labels } from "./service-labels.ts";
+import { isWithin } from "./storage-path.ts";
 
 /** "true" or "false" overrides the detection. */
 export const databaseLabel = "skep.database";
@@ -58,8 +59,9 @@ const serverDirectory = new RegExp(
   `^/(var/lib|var/opt|bitnami)/${server}\\d?(/(pg)?data(/pgdata)?|/\\d+/(docker|main|data))?$|^/(usr/share|opt)/${server}/data$`,
 );
 const genericDirectories = ["/data", "/data/db"];
-const directorySetting =
-  /(?:^PGDATA|data[-_]?dir(?:ectory)?|--dbpath|--dir|--store|path\.data|(?:^| )-D)[= ]["']?(\/(?:\{\{[^{}]*\}\}|[^\s"';&])*)/i;
+const directoryFlag =
+  /(?:--data-?dir|data_directory|--dbpath|--dir|--store|path\.data|(?:^| )(?:-D|PGDATA))[= ]["']?(\/(?:\{\{[^{}]*\}\}|[^\s"';&])*)/;
+const directoryVariable = /^(?:PGDATA|\w*DATA_?DIR|path\.data)=(\/.*)/;
 const engines = {
   mongo: /mongo/,
   postgres: /^(postg|pg|patroni|timescale|paradedb|citus)/,
@@ -104,9 +106,7 @@ export function dataDirectoriesOf({ writablePaths, env, labels }: DatabaseTraits
 
 /** Pure: the directory that only one server may open; undefined if it is unknown, or each task chooses its own. */
 export function exclusiveDirectoryOf(traits: DatabaseTraits): string | undefined {
-  const setting = [traits.command.join(" "), ...traits.env]
-    .map((text) => directorySetting.exec(text)?.[1])
-    .find(Boolean);
+  const setting = directoryFlag.exec(traits.command.join(" "))?.[1] ?? directoryInEnv(traits);
   if (setting !== undefined) return /[$`]/.test(setting) ? undefined : posix.resolve(setting);
   // RabbitMQ has a subfolder for each hostname.
   if (programOf(traits.image, traits.stack).includes("rabbitmq")) return undefined;
@@ -124,6 +124,18 @@ export function engineOf({ image, stack, command }: DatabaseTraits): string | un
   const [engine] = Object.entries(engines).find(([, pattern]) => pattern.test(name ?? "")) ?? [];
   const mayNameOtherFiles = engine === "redis" && /\.conf|sentinel|dbfilename/.test(command.join());
   return mayNameOtherFiles ? undefined : engine;
+}
+
+// Services often share an env file, so most variables with such a name are meant for another program.
+function directoryInEnv(traits: DatabaseTraits): string | undefined {
+  const mayBePostgres = (engineOf(traits) ?? "postgres") === "postgres";
+  const [directory] = traits.env.flatMap((variable) => {
+    const path = directoryVariable.exec(variable)?.[1] ?? "";
+    const isMounted = traits.writablePaths.some((target) => isWithin(path, target));
+    const isOwn = variable.startsWith("PGDATA=") ? mayBePostgres : path.includes("{{");
+    return isMounted && isOwn ? path : [];
+  });
+  return directory;
 }
 
 function isServerDirectory(path: string, env: readonly string[]): boolean {

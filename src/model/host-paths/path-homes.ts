@@ -6,7 +6,13 @@ import type { Service } from "../../gen/skep/Service.ts";
 import { hostnameOf } from "../volumes/copies.ts";
 import type { VolumeView } from "../volumes/volume-view.ts";
 import { locationOn } from "./locations.ts";
-import { hasFilesAt, hasPath, pathAnswerOf, pathKindOn } from "./path-answers.ts";
+import {
+  hasFilesAt,
+  hasPath,
+  hasVisibleFilesAt,
+  pathAnswerOf,
+  pathKindOn,
+} from "./path-answers.ts";
 import { pathHomesMax } from "./pinning.ts";
 
 /** The node that has a service's data at a host path. The message has its name from a time when it covered less. */
@@ -44,7 +50,13 @@ export function sharedHomeOf(
     const node = nodeOfHome(view, home);
     if (node !== undefined && !allowed.includes(node)) return false;
     if (!exists) return contains(view, home, path) || isWithin(home.path, posix.resolve(path));
-    return contains(view, home, path) && pathKindOn(node, path) !== "PATH_MISSING";
+    if (!contains(view, home, path) || pathKindOn(node, path) === "PATH_MISSING") return false;
+    // A service with a folder above, such as a file browser, says nothing about where this one's files are.
+    return (
+      isSameFolder(view, home, path) ||
+      hasVisibleFilesAt(node, path) ||
+      !allowed.some((other) => hasVisibleFilesAt(other, path))
+    );
   });
 }
 

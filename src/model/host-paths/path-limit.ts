@@ -76,11 +76,11 @@ export function pathLimitOf(
   const pinnedPaths = limits.flatMap((limit) => limit.pinnedPaths);
   const narrow = limits.filter((limit) => allowed.some(({ id }) => excludes(limit, id)));
   if (narrow.length === 0) return { ...noLimit, pinnedPaths };
-  return {
-    nodes: allowed.filter(({ id }) => !narrow.some((limit) => excludes(limit, id))),
-    note: [...new Set(narrow.map(({ note }) => note))].slice(0, 3).join(", and "),
-    pinnedPaths,
-  };
+  const nodes = allowed.filter(({ id }) => !narrow.some((limit) => excludes(limit, id)));
+  const reasons = [...new Set(narrow.map(({ note }) => note))].slice(0, 3).join(", and ");
+  const areContradictory = nodes.length === 0 && narrow.every((limit) => limit.nodes?.length);
+  const advice = areContradictory ? ": bring the paths to one node, or run a service for each" : "";
+  return { nodes, note: reasons + advice, pinnedPaths };
 }
 
 /** Whether the limit excludes the node. */
@@ -120,9 +120,12 @@ function limitOf(request: PathRequest): PathLimit {
   if (own !== undefined) return atHome(request, own);
   if (hasLegacyFailover(view, service, hostMount)) return whereItExists(request);
   const needsHome = isSingleWriter(service, hostMount);
-  const home =
-    (needsHome ? unrecordedHomeOf(request) : undefined) ?? sharedHomeOf(view, path, allowed);
-  if (home !== undefined) return atHome(request, home);
+  const unrecorded = needsHome ? unrecordedHomeOf(request) : undefined;
+  if (unrecorded !== undefined) return atHome(request, unrecorded);
+  const shared = sharedHomeOf(view, path, allowed);
+  // Replicas do not give up their failover for a folder that each host had already, such as one for logs.
+  if (shared !== undefined && (needsHome || isSingle(service) || !shared.hasFilesElsewhere))
+    return awaitAnswers(request) ?? atHome(request, shared);
   return (needsHome ? firstPlacement(request) : undefined) ?? whereItExists(request);
 }
 
@@ -183,7 +186,7 @@ function atHome(request: PathRequest, home: PathHome): PathLimit {
 
 /** The nodes to which the user may have moved the data of a home. `homeNode` is undefined if that was removed. */
 function destinationsOf(
-  { service, task, hostMount, allowed }: PathRequest,
+  { view, service, task, hostMount, allowed }: PathRequest,
   home: PathHome,
   homeNode: Node | undefined,
 ): Node[] {
@@ -193,12 +196,14 @@ function destinationsOf(
     /^\s*node\.(hostname|id)\s*==/i.test(text),
   );
   if (homeNode === undefined && namesOneNode) return holders;
-  // A database may not have saved yet.
+  const mayHaveUnsavedData =
+    isDatabase(service.spec) &&
+    view.tasksOfService(service.id).some(({ status }) => status?.state === "RUNNING");
   const isUnused =
     !isDown(homeNode) &&
     pathAnswerOf(homeNode, path) &&
     !hasFilesAt(homeNode, path) &&
-    !isDatabase(service.spec);
+    !mayHaveUnsavedData;
   if (isUnused) return holders;
   const mayHaveCopy = hasVisibleFilesAt(homeNode, path) ? hasVisibleFilesAt : hasFilesAt;
   return holders.filter(

@@ -10,6 +10,7 @@ const files: Edit = {
   mounts: { "/app/app.conf": "./app.conf", "/more": "./conf" },
 };
 
+const sharedFile = { "/app/app.conf": "./app.conf" } as const;
 const database: Edit = { service: "app", image: "valkey" };
 const savesLate: Edit = { service: "app", writes: "as it stops" };
 const outage: Step = { fault: { kind: "outage", host: "app", afterMs: 0 } };
@@ -144,6 +145,32 @@ export const examples: Readonly<Record<string, readonly Step[]>> = {
     deploy(files, { service: "side", mounts: { "/app/app.conf": "./app.conf" } }),
     drain,
   ],
+  "replicas share a file that another service begins to write": [
+    deploy(
+      { service: "app", writes: "never", mounts: sharedFile },
+      { service: "side", image: "plain", writes: "never", replicas: 3, mounts: sharedFile },
+    ),
+    deploy({ service: "app", writes: "at the start" }),
+  ],
+  "host paths keep the users of a file apart": [
+    deploy(
+      {
+        service: "app",
+        node: "h1",
+        writes: "never",
+        mounts: { ...sharedFile, "/data": "/host/new" },
+      },
+      {
+        service: "side",
+        node: "h3",
+        writes: "never",
+        mounts: { ...sharedFile, "/more": "/host/more" },
+      },
+    ),
+    deploy({ service: "app", node: "" }, { service: "side", node: "" }),
+    deploy({ service: "app", writes: "at the start" }),
+  ],
+  "a VOLUME loses the mount of a project folder": [deploy(mount("./conf")), { unmounts: "app" }],
   "a volume's second user must run on another node": [
     deploy(mount("one")),
     deploy({ service: "side", node: "h3", mounts: { "/data": "one" } }),

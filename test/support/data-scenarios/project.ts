@@ -223,7 +223,8 @@ function serviceFields(project: Project, name: ServiceName, service: ProjectServ
   const hasFreePaths = program.mounts["/data"] === `${hostFolder}/scratch`;
   return {
     image,
-    environment: { PROGRAM: JSON.stringify(program), STAMP: `\${STAMP:-0}` },
+    // As with a common env file, each service has a variable that is meant for another program.
+    environment: { DATA_DIR: "/app/data", PROGRAM: JSON.stringify(program), STAMP: `\${STAMP:-0}` },
     volumes: mounted.map(([path, source]) =>
       source === "anonymous" ? path : `${source}:${path}${modeAt(service, path)}`,
     ),

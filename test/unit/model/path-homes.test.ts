@@ -134,9 +134,33 @@ table("a task whose host path has a home", limitFor, {
     [db("/srv", home(), elsewhere), hosts("empty empty")],
     "anywhere, pinned",
   ],
-  "does not as a database": [
-    [db("/srv", home(), { ...elsewhere, ...redis }), hosts("empty empty")],
+  "does not as a database that runs": [
+    [
+      db("/srv", home(), { ...elsewhere, ...redis }),
+      { ...hosts("empty empty"), task: [aTaskOf(db())] },
+    ],
     "waits",
+  ],
+  "does as one that has ended": [
+    [db("/srv", home(), { ...elsewhere, ...redis }), hosts("empty empty")],
+    "anywhere, pinned",
+  ],
+  "prefers its files to the home of a folder above": [
+    [
+      db("/srv/db"),
+      {
+        ...hosts("empty files", "/srv/db"),
+        service: [aMounter("web", ["/srv"], { service: home() })],
+      },
+    ],
+    "node2, pinned",
+  ],
+  "does not pin replicas to a folder that each host had": [
+    [
+      db("/srv", {}, scaledTo(3)),
+      { ...hosts("files files"), service: [aMounter("web", ["/srv"], { service: seeded })] },
+    ],
+    "anywhere",
   ],
   "waits for a removed node": [[db("/srv", removed), hosts("empty empty")], "waits"],
   "finds a host that has joined again": [

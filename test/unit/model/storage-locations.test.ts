@@ -63,7 +63,9 @@ table(
       "v/{{.Task.Slot}}",
     ],
     "follow a flag": [[["v"], { image: "mongo", args: ["--dbpath", "/data/a"] }], "v/a"],
-    "may lie outside all mounts": [[[pg], { env: ["PGDATA=/tmp/pg"] }], undefined],
+    "may lie outside all mounts": [[[pg], { args: ["postgres", "-D", "/tmp/pg"] }], undefined],
+    "ignore another program's variable": [[[pg, "w"], { env: ["DATA_DIR=/data"] }], "v"],
+    "ignore another database's": [[["v"], { image: "redis", env: ["PGDATA=/data/pg"] }], "v"],
     "may be chosen by a shell": [
       [["v"], { args: ["sh", "-c", "postgres -D /data/$HOSTNAME"] }],
       undefined,

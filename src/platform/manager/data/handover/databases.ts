@@ -58,10 +58,9 @@ export function checkDatabaseServers(
 }
 
 function besideService(spec: ServiceSpec, { path }: DatabaseFiles, other: ServiceSpec): string {
-  const way =
-    stackOfSpec(spec) === stackOfSpec(other)
-      ? "give each its own volume or folder"
-      : `put \${COMPOSE_PROJECT_NAME} into this copy's name for it`;
+  const way = ["", stackOfSpec(other)].includes(stackOfSpec(spec))
+    ? "give each its own volume or folder"
+    : `put \${COMPOSE_PROJECT_NAME} into this copy's name for it`;
   return `service ${nameOf(spec)} would start a second database server in ${describeStorage(path)}, and corrupt the data of service ${nameOf(other)}; ${way}, or if it only reads, mount it read-only`;
 }
 

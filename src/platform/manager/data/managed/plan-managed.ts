@@ -18,7 +18,11 @@ import {
   requiredManagedVolumesOf,
   writesCopiedVolume,
 } from "../../../../model/managed/shared-copies.ts";
-import { composeSlotOf, isOfCompose } from "../../../../model/mounts/managed-paths.ts";
+import {
+  composeSlotOf,
+  isOfCompose,
+  sharedVolumeNamesOf,
+} from "../../../../model/mounts/managed-paths.ts";
 import { desiredReplicas, isGlobal } from "../../../../model/service-mode.ts";
 import { activeCopiesOf, activeCopyOn } from "../../../../model/volumes/copies.ts";
 import { taskOfSlot, volumeNamed } from "../../../../model/volumes/task-volumes.ts";
@@ -103,12 +107,26 @@ function planTaskUpdate(
     return (validNodeIdOf(view, name) ?? expectedNodeId) === task.nodeId;
   };
   const paths = task.slot > 0 && supportsManagedVolumes(node) ? managedPathsOn(node, task) : [];
-  if (wanted.some((volume) => !isHere(volume) && paths.includes(volume.path)))
-    return markForReplacement(task);
+  const missing = wanted.filter((volume) => !isHere(volume) && paths.includes(volume.path));
+  if (missing.length > 0) {
+    if (!mayMoveInTurn(view, task, missing)) return markForReplacement(task);
+    return task.moving ? undefined : { ...task, moving: true };
+  }
   const volumes = wanted.filter(isHere);
   return isDeepStrictEqual(current, volumes)
     ? undefined
     : { ...task, kept: { ...nothingKept, volumes } };
+}
+
+/** All replicas miss a shared file at the same moment. They are replaced like in an update, so that the service stays up. */
+function mayMoveInTurn(view: StoreView, task: Task, missing: readonly KeptVolume[]): boolean {
+  const spec = view.get("service", task.serviceId)?.spec ?? null;
+  const sharedNames = sharedVolumeNamesOf(composeSlotOf(task));
+  return (
+    isInService(task) &&
+    desiredReplicas({ spec }) > 1 &&
+    missing.every(({ name }) => sharedNames.includes(name))
+  );
 }
 
 /**

@@ -3,13 +3,14 @@ import type { Node } from "../../../../gen/skep/Node.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { excludes, pathLimitOf } from "../../../../model/host-paths/path-limit.ts";
+import { composeSlotOf, sharedVolumeNamesOf } from "../../../../model/mounts/managed-paths.ts";
 import { policyOf } from "../../../../model/mounts/volume-policy.ts";
 import { releasesOf, stackOfSpec } from "../../../../model/releases.ts";
 import { allows } from "../../../../model/volumes/allowed-nodes.ts";
 import { isDown } from "../../../../model/volumes/copies.ts";
 import { mountsVolume } from "../../../../model/volumes/giving-up.ts";
 import { namedVolumesOf, taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
-import { currentUsersOf, volumeOfUser } from "../../../../model/volumes/tracking.ts";
+import { currentUsersOf, volumeOfUser, volumesOfTask } from "../../../../model/volumes/tracking.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { isForeignUser } from "./foreign-users.ts";
 import { placementGroupOf, usersToMoveAll } from "./placement-group.ts";
@@ -43,6 +44,27 @@ export function canMoveForDeploy(view: StoreView, volume: Volume, service: NewUs
       tasks.every(({ spec }) => allows(spec, node)) &&
       !pathLimits.some((limit) => excludes(limit, node.id)) &&
       group.every((member) => mayGoTo(view, member, node, service)),
+  );
+}
+
+/**
+ * Pure: whether the volume is a shared project file, and the service's other data is not on the file's node. The file
+ * gets its home at its first write, outside any deploy, so it must never leave a service without a node.
+ */
+export function wouldLeaveOwnData(
+  view: StoreView,
+  service: NewUser,
+  volumeName: string,
+  nodeId: string,
+): boolean {
+  const next = taskOfSlot(service, 1);
+  if (!sharedVolumeNamesOf(composeSlotOf(next)).includes(volumeName)) return false;
+  const limit = pathLimitOf(view, next);
+  return (
+    (Boolean(limit.nodes?.length) && excludes(limit, nodeId)) ||
+    volumesOfTask(view, next).some(
+      ({ name, home }) => name !== volumeName && home && home.nodeId !== nodeId,
+    )
   );
 }
 

@@ -26,7 +26,7 @@ import {
 } from "../../../../model/volumes/tracking.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { canMoveForDeploy } from "./deploy-moves.ts";
+import { canMoveForDeploy, wouldLeaveOwnData } from "./deploy-moves.ts";
 import { originalOf } from "./empty-duplicate.ts";
 import { isLive, isPlaced } from "./volume-tasks.ts";
 
@@ -125,8 +125,10 @@ function volumeToJoin(
 ): Volume | undefined {
   const serviceName = service.spec?.annotations?.name ?? "";
   const spec = service.spec?.task ?? null;
-  const isOnAllowedNode = ({ home }: Volume) =>
-    home !== null && allows(spec, view.get("node", home.nodeId));
+  const isOnAllowedNode = ({ name, home }: Volume) =>
+    home !== null &&
+    allows(spec, view.get("node", home.nodeId)) &&
+    !wouldLeaveOwnData(view, service, name, home.nodeId);
   const isWorthWaitingFor = (volume: Volume) =>
     isGivingUp(view, service, volume.name) ||
     isOnlyData(view, volume, service) ||
