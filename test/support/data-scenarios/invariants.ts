@@ -7,7 +7,9 @@ import { databaseImage } from "./project.ts";
 export function secondServers(containers: readonly LiveContainer[]): string[] {
   const servers = new Map<string, LiveContainer>();
   return containers.flatMap((container) => {
-    const inode = container.program.image === databaseImage && inodeOf(container.resolve("/data"));
+    const { image, mounts } = container.program;
+    const isWriter = image === databaseImage && !mounts["/data"]?.endsWith(":ro");
+    const inode = isWriter && inodeOf(container.resolve("/data"));
     if (!inode || !container.isRunning()) return [];
     const first = servers.get(inode);
     servers.set(inode, container);

@@ -100,11 +100,17 @@ export class ScenarioRunner {
 
   async #visitAtRest(): Promise<void> {
     await this.#visit(true);
-    // If no node suits all users of a volume, they have their own data under one name.
-    if (this.#pins.size + Number(this.#hasHostPaths) < 2)
-      this.#oracle.violations.push(...unsharedMounts(await this.#driver.containers()));
     if (this.#oracle.hasFirstWrite) await this.#driver.sleep(firstReportMs);
     this.#oracle.hasFirstWrite = false;
+    // If no node suits all users of a volume, they have their own data under one name.
+    if (this.#pins.size + Number(this.#hasHostPaths) < 2) await this.#checkSharing();
+  }
+
+  // The users of a file come together only after its first write has been reported.
+  async #checkSharing(): Promise<void> {
+    if (unsharedMounts(await this.#driver.containers()).length === 0) return;
+    await untilAtRest(this.#driver, "some may wait");
+    this.#oracle.violations.push(...unsharedMounts(await this.#driver.containers()));
   }
 
   async #take(step: Step): Promise<void> {
