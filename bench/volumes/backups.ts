@@ -78,7 +78,7 @@ async function measureLeader(title: string, work: () => Promise<unknown>): Promi
   let [longestStallMs, cpuSeconds]: [number, number | undefined] = [0, undefined];
   while (cpuSeconds === undefined) {
     const beforeMs = threadMs();
-    cpuSeconds = await Promise.race([measured, sleep(50, undefined)]);
+    cpuSeconds = await Promise.race([measured, sleep(20, undefined)]);
     await daemon.api("GET", "/_ping");
     longestStallMs = Math.max(longestStallMs, threadMs() - beforeMs);
   }

@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import type { ResticAccess } from "./access.ts";
 import { byTime, type Snapshot } from "./output.ts";
 import type { Restic } from "./restic.ts";
@@ -7,6 +8,8 @@ import type { CallOptions } from "./runner.ts";
 const readByIdMax = 200;
 /** Reading this many snapshots costs about as much as starting restic once more to list their ids. */
 const worthCachingMin = 2_000;
+/** The event loop gets a turn after this many ids. */
+const batchSize = 5_000;
 
 type Lister = Pick<Restic, "snapshots" | "maintenance">;
 
@@ -28,16 +31,23 @@ export class SnapshotCache {
     return this.#snapshots;
   }
 
-  /** Compares the ids first, and returns the same array as before if they have not changed. */
+  /** For callers that expect no change. It always compares the ids first. */
   async poll(
     restic: Lister,
     access: ResticAccess,
     call: CallOptions,
   ): Promise<readonly Snapshot[]> {
-    const unread = new Set(await restic.maintenance.snapshotIds(access, call));
-    const remaining = this.#snapshots.filter(({ id }) => unread.delete(id));
+    const cached = this.#snapshots;
+    const unread = new Set<string>();
+    const remaining: Snapshot[] = [];
+    await forEachInBatches(await restic.maintenance.snapshotIds(access, call), (id) =>
+      unread.add(id),
+    );
+    await forEachInBatches(cached, (snapshot) => {
+      if (unread.delete(snapshot.id)) remaining.push(snapshot);
+    });
     if (unread.size === 0) {
-      if (remaining.length < this.#snapshots.length) this.#snapshots = remaining;
+      this.#snapshots = remaining;
     } else if (remaining.length < worthCachingMin || unread.size > readByIdMax) {
       this.#snapshots = await restic.snapshots(access, [], call);
     } else {
@@ -45,5 +55,12 @@ export class SnapshotCache {
       this.#snapshots = remaining.concat(added).sort(byTime);
     }
     return this.#snapshots;
+  }
+}
+
+async function forEachInBatches<T>(items: readonly T[], visit: (item: T) => void): Promise<void> {
+  for (let start = 0; start < items.length; start += batchSize) {
+    if (start > 0) await setImmediate();
+    for (const item of items.slice(start, start + batchSize)) visit(item);
   }
 }

@@ -33,10 +33,9 @@ const measureScript = `
 ${listFiles}
 touch ${pinnedFile}
 join -z -t ' ' files ${pinnedFile} | tr -cd '\\0' | wc -c
-{
-  sed -zEn 's/^[0-9]+[+]([0-9]+:[0-9]+):.*/\\1/p' ${lastListingFile} | sort -zu -S 8M | cut -z -d : -f 1 | tr '\\0' '\\n'
-  find /data ! -type f -printf '%b\\n'
-} | sort -S 8M | uniq -c | {
+sed -zEn 's/^[0-9]+[+]([0-9]+:[0-9]+):.*/\\1/p' ${lastListingFile} | sort -zu -S 8M -o files
+{ cut -z -d : -f 1 files | tr '\\0' '\\n'; find /data ! -type f -printf '%b\\n'; } | sort -S 8M -o blocks
+uniq -c blocks | {
   sum=0
   while read -r count blocks; do sum=$((sum + count * blocks)); done
   echo "$sum"
@@ -63,7 +62,7 @@ ${listPins}
 cd /work
 comm -z -12 "known-$1" ${lastListingFile} > confirmed
 mv confirmed "known-$1"
-rm -rf times files emptied ${lastListingFile}
+rm -rf times files blocks emptied ${lastListingFile}
 `;
 
 /** After the last pass: the number of placeholders in a scratch copy, and the disk space of the volume that it shows. */

@@ -1,5 +1,6 @@
 import { failedPrecondition } from "../../../../base/errors.ts";
 import { Jail, type JailOptions } from "./jail.ts";
+import { checkRoom } from "./room.ts";
 
 export interface ScriptRequest extends Omit<JailOptions, "onMessage"> {
   readonly signal: AbortSignal;
@@ -21,6 +22,7 @@ export async function runScript({ signal, ...options }: ScriptRequest): Promise<
   const exitCode = await jail.ended;
   signal.removeEventListener("abort", kill);
   signal.throwIfAborted();
-  if (exitCode !== 0) throw failedPrecondition(firstMessage || `exit code ${exitCode}`);
-  return output;
+  if (exitCode === 0) return output;
+  await checkRoom(options.folder);
+  throw failedPrecondition(firstMessage || `exit code ${exitCode}`);
 }
