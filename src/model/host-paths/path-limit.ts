@@ -52,6 +52,8 @@ interface PathRequest {
   readonly hostMount: HostMount;
   /** The nodes that the task's constraints allow. */
   readonly allowed: readonly Node[];
+  /** The homes of other services would leave the task without a node. */
+  readonly isOverconstrained: boolean;
 }
 
 const noLimit: PathLimit = { nodes: undefined, note: "", pinnedPaths: [] };
@@ -69,18 +71,29 @@ export function pathLimitOf(
   ];
   if (hostMounts.length + ofVolumes.length === 0) return noLimit;
   const allowed = [...view.all("node")].filter((node) => allows(task.spec, node));
-  const limits = [
-    ...hostMounts.map((hostMount) => limitOf({ view, service, task, hostMount, allowed })),
-    ...ofVolumes,
-  ];
+  const limitIf = (isOverconstrained: boolean) =>
+    intersect(allowed, [
+      ...hostMounts.map((hostMount) =>
+        limitOf({ view, service, task, hostMount, allowed, isOverconstrained }),
+      ),
+      ...ofVolumes,
+    ]);
+  const limit = limitIf(false);
+  return limit.isContradictory ? limitIf(true) : limit;
+}
+
+function intersect(
+  allowed: readonly Node[],
+  limits: readonly PathLimit[],
+): PathLimit & { readonly isContradictory?: boolean } {
   const pinnedPaths = limits.flatMap((limit) => limit.pinnedPaths);
   const narrow = limits.filter((limit) => allowed.some(({ id }) => excludes(limit, id)));
   if (narrow.length === 0) return { ...noLimit, pinnedPaths };
   const nodes = allowed.filter(({ id }) => !narrow.some((limit) => excludes(limit, id)));
   const reasons = [...new Set(narrow.map(({ note }) => note))].slice(0, 3).join(", and ");
-  const areContradictory = nodes.length === 0 && narrow.every((limit) => limit.nodes?.length);
-  const advice = areContradictory ? ": bring the paths to one node, or run a service for each" : "";
-  return { nodes, note: reasons + advice, pinnedPaths };
+  const isContradictory = nodes.length === 0 && narrow.every((limit) => limit.nodes?.length);
+  const advice = isContradictory ? ": bring the paths to one node, or run a service for each" : "";
+  return { nodes, note: reasons + advice, pinnedPaths, isContradictory };
 }
 
 /** Whether the limit excludes the node. */
@@ -123,10 +136,21 @@ function limitOf(request: PathRequest): PathLimit {
   const unrecorded = needsHome ? unrecordedHomeOf(request) : undefined;
   if (unrecorded !== undefined) return atHome(request, unrecorded);
   const shared = sharedHomeOf(view, path, allowed);
-  // Replicas do not give up their failover for a folder that each host had already, such as one for logs.
-  if (shared !== undefined && (needsHome || isSingle(service) || !shared.hasFilesElsewhere))
+  if (shared !== undefined && joinsHome(request, shared))
     return awaitAnswers(request) ?? atHome(request, shared);
   return (needsHome ? firstPlacement(request) : undefined) ?? whereItExists(request);
+}
+
+/** Whether a task follows the home that another service has for its path, or for a folder above it. */
+function joinsHome(
+  { view, service, hostMount, isOverconstrained }: PathRequest,
+  home: PathHome,
+): boolean {
+  const { path, isPerSlot } = hostMount;
+  if (isPerSlot && !isSingle(service))
+    return home.path === path || hasVisibleFilesAt(nodeOfHome(view, home), path);
+  // A folder that each host had already, such as one for logs, is not worth the failover of replicas, or a wait for ever.
+  return !home.hasFilesElsewhere || (isSingle(service) && !isOverconstrained);
 }
 
 /** Whether the mount reads files that the user has put on several nodes, and that no service writes. */

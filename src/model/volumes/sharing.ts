@@ -3,6 +3,7 @@ import type { Volume } from "../../gen/skep/Volume.ts";
 import { policyOf as autoscalingOf } from "../autoscale.ts";
 import { isBarred } from "../handover/bars.ts";
 import { mayStillRun } from "../may-still-run.ts";
+import { composeSlotOf, sharedVolumeNamesOf } from "../mounts/managed-paths.ts";
 import { usesHostNetwork } from "../networks/host-network.ts";
 import { amountsOf } from "../resources.ts";
 import { desiredReplicas } from "../service-mode.ts";
@@ -10,7 +11,7 @@ import { atLeast } from "../task-state.ts";
 import { allows } from "./allowed-nodes.ts";
 import { activeCopiesOf, activeCopyOn } from "./copies.ts";
 import { isGivingUp, mountsVolume } from "./giving-up.ts";
-import { volumeNamed } from "./task-volumes.ts";
+import { taskOfSlot, volumeNamed } from "./task-volumes.ts";
 import type { VolumeView } from "./volume-view.ts";
 
 /** A service, which may not be stored yet. */
@@ -56,6 +57,10 @@ export function splitReasonOf(
     withData.find(userOf) ??
     withData.find((candidate) => mayRunAtHome(view, service, candidate)) ??
     withData.find((candidate) => !hasOthers(candidate) || isGivingUp(view, service, name));
+  // A shared file is first written while replicas run on other nodes. They are then replaced.
+  const isSharedFile = sharedVolumeNamesOf(composeSlotOf(taskOfSlot(service, 1))).includes(name);
+  if (isSharedFile && withData.length === 0)
+    return fitsOnOneNode(view, service) ? undefined : "reservations";
   if (hasDataElsewhere(view, service, name, volume?.home?.nodeId)) return "split already";
   if (withData.length > 0) return volume === undefined ? "constraints" : undefined;
   const filled = activeCopiesOf(view.all("node"), name).filter(({ copy }) => !copy.isEmpty);

@@ -49,7 +49,10 @@ export function fencedAnchorOf(view: VolumeView, task: Task): DataAnchor {
   const endsSoon = ({ other }: typeof first) =>
     isStopping(view, other) && (isBlocked || isOfSameSlot(task, other));
   if (conflicts.some(endsSoon)) return { kind: "wait", explanation: "" };
-  const { note, remedy } = explain(view, files, first.other);
+  const needsOwnNode =
+    !("pin" in anchor) &&
+    conflicts.every(({ nodeId, other }) => other.nodeId === nodeId && isOfSameService(task, other));
+  const { note, remedy } = explain(view, files, first.other, needsOwnNode);
   if (isBlocked || "pin" in anchor) return { kind: "wait", explanation: `${note}: ${remedy}` };
   const excluded = [
     ...(anchor.kind === "some" ? anchor.excluded : []),
@@ -120,7 +123,14 @@ function explain(
   view: VolumeView,
   { path }: DatabaseFiles,
   other: Task,
+  needsOwnNode: boolean,
 ): { note: string; remedy: string } {
+  // The override would be bad advice for a replicated database that has merely lost a node.
+  if (needsOwnNode)
+    return {
+      note: `each node has its own ${describeStorage(path)}, which only one database server can use`,
+      remedy: "bring a node back, add one, or run fewer replicas",
+    };
   const node = must(view.get("node", other.nodeId), "the server's node");
   const way = isDown(node)
     ? 'bring that node back, or switch it off and remove it with "skep node rm"'

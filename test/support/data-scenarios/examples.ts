@@ -152,6 +152,13 @@ export const examples: Readonly<Record<string, readonly Step[]>> = {
     ),
     deploy({ service: "app", writes: "at the start" }),
   ],
+  "the replicas of two services share a file": [
+    deploy(
+      { service: "app", image: "plain", writes: "never", replicas: 2, mounts: sharedFile },
+      { service: "side", image: "plain", writes: "never", replicas: 3, mounts: sharedFile },
+    ),
+    deploy({ service: "app", writes: "at the start" }),
+  ],
   "host paths keep the users of a file apart": [
     deploy(
       {

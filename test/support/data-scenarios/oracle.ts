@@ -13,6 +13,8 @@ export interface Account {
   /** What the compose file had at the path. */
   source: string;
   markers: Set<string>;
+  /** The container that has last read the markers. */
+  readerId?: string;
   /** It had no marker when the last command began, so that command had no data to warn of. */
   wasEmpty?: boolean;
   /** The containers that had started after its first writer, but before that wrote as it stopped. */
@@ -216,7 +218,7 @@ export class MarkerOracle {
     const [key, source = ""] = [keyOf(container, path), program.mounts[path]];
     const account = this.#accounts.get(key);
     const isChanged = account?.source !== source || this.#earlier?.has(id) === false;
-    if (isChanged && !isAtRest) return false;
+    if (!isAtRest && (isChanged || this.#isReplacedReader(container, account))) return false;
     const [settings = "", rows = ""] = source ? filesAt(container, path).map(textOf) : [];
     if (!container.isRunning()) return false;
     const markers = new Set(markersIn(settings + rows));
@@ -233,8 +235,15 @@ export class MarkerOracle {
     if (isAtRest && isUnwritten && settings.trim() !== firstLineOf(program.filesVersion ?? 0))
       this.violations.push(`${key} has "${settings.trim()}" of version ${program.filesVersion}`);
     this.hasFirstWrite ||= isChanged && source !== "";
-    this.#accounts.set(key, { ...account, service, path, source, markers });
+    this.#accounts.set(key, { ...account, service, path, source, markers, readerId: id });
     return true;
+  }
+
+  // A task that writes nothing may lack what its successor finds in a file that another service has begun to write.
+  #isReplacedReader({ id, program }: LiveContainer, account: Account | undefined): boolean {
+    if (program.writes !== "never" || !account?.path.startsWith("/app")) return false;
+    const seen = [...this.#seen];
+    return seen.indexOf(id) < seen.indexOf(account.readerId ?? "");
   }
 
   #miss(key: string, source: string, markers: readonly string[]): void {

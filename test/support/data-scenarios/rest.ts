@@ -5,7 +5,7 @@ import type { ServiceJson } from "../../../src/api/wire/service.ts";
 import type { TaskJson } from "../../../src/api/wire/task.ts";
 import { errorMessage } from "../../../src/base/errors.ts";
 import type { Driver } from "./driver.ts";
-import { databaseImage, overrideLabel, stack } from "./project.ts";
+import { databaseImage, stack } from "./project.ts";
 
 const pollMs = 400;
 const pollsMax = 300;
@@ -44,7 +44,7 @@ async function whyBusy(driver: Driver, rest: Rest): Promise<string | undefined> 
   const hasServer = running.some(({ program }) => program.image === databaseImage);
   const busy = tasks.find(({ DesiredState, Status, Spec, NodeID }) => {
     if (away && NodeID === away.ID) return false;
-    const mayWait = rest !== "all run" || (hasServer && Status.Err?.includes(overrideLabel));
+    const mayWait = rest !== "all run" || (hasServer && Status.Err?.includes("database server"));
     if (Status.State === "pending" && Status.Err && mayWait) return false;
     if (Status.State !== "running") return !endStates.includes(Status.State ?? "");
     const hasProgram = Spec.ContainerSpec?.Env?.some((variable) => variable.startsWith("PROGRAM="));

@@ -5,9 +5,10 @@ import type { Service, ServiceInput } from "../../../src/gen/skep/Service.ts";
 import { legacyMountsOf } from "../../../src/model/host-paths/older-versions/legacy-mounts.ts";
 import { pathLimitOf } from "../../../src/model/host-paths/path-limit.ts";
 import { planPathHomes } from "../../../src/platform/manager/data/volumes/plan-path-homes.ts";
+import { pinnedReplicaWarnings } from "../../../src/platform/manager/data/volumes/replica-warnings.ts";
 import type { State } from "../../support/fakes/states.ts";
 import { aHolder, stateWith } from "../../support/fakes/states.ts";
-import { table } from "../../support/tables.ts";
+import { having, table } from "../../support/tables.ts";
 import type { Mounting } from "../platform/manager/data/volumes/mounting-services.ts";
 import {
   aDeviceMount,
@@ -162,6 +163,25 @@ table("a task whose host path has a home", limitFor, {
     ],
     "anywhere",
   ],
+  "does not pin the slots' folders below it": [
+    [
+      db("/srv/{{.Task.Slot}}", {}, scaledTo(3)),
+      {
+        ...hosts("empty empty", "/srv/1"),
+        service: [aMounter("web", ["/srv"], { service: home() })],
+      },
+    ],
+    "anywhere, pinned",
+  ],
+  "leaves a folder that each host had for its own data": [
+    [
+      aMounter("db", ["/own", "/srv:/logs"], {
+        service: { isReleased: true, legacyMounts: {}, ...home({ path: "/own", nodeId: "node2" }) },
+      }),
+      { ...hosts("files files"), service: [aMounter("web", ["/srv"], { service: seeded })] },
+    ],
+    "node2, pinned",
+  ],
   "waits for a removed node": [[db("/srv", removed), hosts("empty empty")], "waits"],
   "finds a host that has joined again": [
     [db("/srv", home({ nodeId: "gone" })), hosts("files files")],
@@ -209,5 +229,22 @@ table(
     "are none for a new service": [undefined, []],
     "are those of the stored spec at the first write": [db("/srv", legacy), ["/srv"]],
     "do not grow later": [db("/srv"), []],
+  },
+);
+
+table(
+  "a single writer that is scaled up",
+  (next: Service) =>
+    pinnedReplicaWarnings(
+      stateWith({ ...hosts("files files"), service: [db("/srv", seeded)] }),
+      next,
+      db().spec,
+    ),
+  {
+    "is told that its replicas are pinned": [
+      db("/srv", seeded, scaledTo(3)),
+      having([/all run on node host1.*=free/]),
+    ],
+    "is not with the label": [labelled(db("/srv", seeded, scaledTo(3)), "free"), []],
   },
 );

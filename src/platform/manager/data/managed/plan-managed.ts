@@ -25,6 +25,7 @@ import {
 } from "../../../../model/mounts/managed-paths.ts";
 import { desiredReplicas, isGlobal } from "../../../../model/service-mode.ts";
 import { activeCopiesOf, activeCopyOn } from "../../../../model/volumes/copies.ts";
+import { mustSpreadReplicas } from "../../../../model/volumes/sharing.ts";
 import { taskOfSlot, volumeNamed } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 
@@ -107,7 +108,9 @@ function planTaskUpdate(
     return (validNodeIdOf(view, name) ?? expectedNodeId) === task.nodeId;
   };
   const paths = task.slot > 0 && supportsManagedVolumes(node) ? managedPathsOn(node, task) : [];
-  const missing = wanted.filter((volume) => !isHere(volume) && paths.includes(volume.path));
+  const missing = wanted.filter(
+    (volume) => !isHere(volume) && paths.includes(volume.path) && !isSplitFile(view, task, volume),
+  );
   if (missing.length > 0) {
     if (!mayMoveInTurn(view, task, missing)) return markForReplacement(task);
     return task.moving ? undefined : { ...task, moving: true };
@@ -116,6 +119,16 @@ function planTaskUpdate(
   return isDeepStrictEqual(current, volumes)
     ? undefined
     : { ...task, kept: { ...nothingKept, volumes } };
+}
+
+/** Replicas that cannot run on one node go on with their own copies of a shared file. */
+function isSplitFile(view: StoreView, task: Task, { name }: KeptVolume): boolean {
+  const service = view.get("service", task.serviceId);
+  return (
+    service !== undefined &&
+    mustSpreadReplicas(service) &&
+    sharedVolumeNamesOf(composeSlotOf(task)).includes(name)
+  );
 }
 
 /** All replicas miss a shared file at the same moment. They are replaced like in an update, so that the service stays up. */

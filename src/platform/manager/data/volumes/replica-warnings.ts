@@ -1,7 +1,11 @@
+import { serviceLabels } from "../../../../api/syntax/service-labels.ts";
 import { policyLabel } from "../../../../api/syntax/volume-labels.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import { ownHomeOf } from "../../../../model/host-paths/path-homes.ts";
+import { followedMountsOf, isFreed } from "../../../../model/host-paths/pinning.ts";
 import {
   isSingle,
+  mustSpreadReplicas,
   type SplitReason,
   splitReasonOf,
   type VolumeService,
@@ -61,4 +65,21 @@ function usesOf(view: StoreView, service: VolumeService): Map<string, Use> {
       .filter(({ isPerSlot }) => !isPerSlot)
       .map(({ name }) => [name, splitReasonOf(view, service, name) ?? together]),
   );
+}
+
+/** Pure: tells that the further replicas of a single writer join it at the home of its host paths. */
+export function pinnedReplicaWarnings(
+  view: StoreView,
+  service: VolumeService,
+  before: ServiceSpec | null,
+): string[] {
+  const stored = view.get("service", service.id);
+  const isScaledUp = before !== null && isSingle({ spec: before }) && !isSingle(service);
+  if (!stored || !isScaledUp || mustSpreadReplicas(service)) return [];
+  const next = { ...stored, ...service };
+  return followedMountsOf(view, next, taskOfSlot(next, 1)).flatMap((hostMount) => {
+    const home = ownHomeOf(view, next, hostMount.path);
+    if (!home || hostMount.isPerSlot || isFreed(next, hostMount)) return [];
+    return `the replicas of service ${next.spec?.annotations?.name} share ${hostMount.path}, so they all run on node ${home.hostname}, and wait while that is down: add the label ${serviceLabels.hostPaths}=free to let them fail over without that data`;
+  });
 }

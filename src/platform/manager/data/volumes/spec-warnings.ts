@@ -17,7 +17,7 @@ import { dockerWarnings } from "../adoption/docker-warnings.ts";
 import { backupWarnings } from "./backup-warnings.ts";
 import { canMoveForDeploy } from "./deploy-moves.ts";
 import { optionWarnings } from "./option-warnings.ts";
-import { replicaWarnings } from "./replica-warnings.ts";
+import { pinnedReplicaWarnings, replicaWarnings } from "./replica-warnings.ts";
 import { volumeFor } from "./users.ts";
 
 /** Pure: what a user should know about the volumes of a spec. `view` does not have the spec yet. */
@@ -31,6 +31,7 @@ export function volumeWarnings(
     before?.update?.order === service.spec?.update?.order;
   return [
     ...replicaWarnings(view, service, before),
+    ...pinnedReplicaWarnings(view, service, before),
     ...(isSame ? [] : twoWriters(view, service)),
     ...duplicateVolumeWarnings(view, service),
     ...movedVolumes(view, service),

@@ -98,6 +98,10 @@ table(
       [db("/srv", two), second],
       having({ excluded: ["node1"] }),
     ],
+    "asks for a node if none is left": [
+      [db("/srv", { ...two, on: 1 }), second],
+      waits(/: bring a node back, add one, or run fewer replicas$/),
+    ],
     "waits for a share": [
       [db(share, two), second],
       waits(/share files:\/db is in use .* on node host1/),
