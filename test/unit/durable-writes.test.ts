@@ -20,7 +20,7 @@ const exceptions: Readonly<Record<string, string>> = {
     base/restic/runner builder/files/download builder/files/outside-sources builder/run/mount-points
     cli/dashboard/open-browser cli/logs/sort-lines daemon/cluster/start-reserve
     daemon/saved-images/image-archive image/image-index runtime/rootfs/standard-files worker/pressure/probe-disk
-    platform/worker/volumes/backups/instant-copy`,
+    platform/worker/volumes/backups/instant-copy platform/worker/volumes/backups/baselines`,
   "they write drafts or trees, which are synced before they count": `
     builder/cache/cache-mounts builder/files/copy-source builder/run/step-folder cli/relay/local-files
     cli/volumes/fetch-path image/arrivals/partial-blob image/content-store image/layers/blocking-files
