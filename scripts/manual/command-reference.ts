@@ -16,7 +16,7 @@ export function skepReference(program: CommandHelp): string {
     block(["skep deploy", "skep --context staging service ls", "skep help service update"]),
     "`skep help COMMAND` and `man skep-COMMAND` show the same. The flags and variables below apply to all commands, and\n" +
       "these flags stand before the command. The exit code is 125 for an unknown flag or an invalid value, and 1 for most\n" +
-      "other errors.",
+      "other errors. Long errors and warnings are broken into lines, unless `SKEP_WRAP=0` is set.",
     entries("flag", program.flags),
     entries("variable", skepVariables),
     table(

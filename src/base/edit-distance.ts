@@ -1,13 +1,18 @@
-/** The Levenshtein distance: the number of letters to change, add or remove. */
+/** The optimal string alignment distance: the number of letters to change, add, remove, or swap with the next. */
 export function editDistance(a: string, b: string): number {
+  let previous: number[] = [];
   let row = Array.from({ length: b.length + 1 }, (_, index) => index);
   for (let i = 1; i <= a.length; i += 1) {
     const next = [i];
     for (let j = 1; j <= b.length; j += 1) {
       const cost = a[i - 1] === b[j - 1] ? 0 : 1;
-      next.push(Math.min((next[j - 1] ?? 0) + 1, (row[j] ?? 0) + 1, (row[j - 1] ?? 0) + cost));
+      const isSwap = a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1];
+      const swapped = isSwap ? (previous[j - 2] ?? 0) + 1 : Infinity;
+      next.push(
+        Math.min((next[j - 1] ?? 0) + 1, (row[j] ?? 0) + 1, (row[j - 1] ?? 0) + cost, swapped),
+      );
     }
-    row = next;
+    [previous, row] = [row, next];
   }
   return row[b.length] ?? 0;
 }

@@ -17,9 +17,13 @@ export const interruptedExitCode = 130;
 /** Ctrl-C has ended a command before its outcome was known. */
 export class Interrupted extends Error {}
 
+/** A one-off command was refused. With the usual exit code 1, a script could not tell that from a command that has failed. */
+export class NotStarted extends AggregateError {}
+
 /** Docker's exit codes: 125 for an unknown flag or an invalid value, 1 for all other errors, 0 after help. */
 export function exitCodeOf(error: unknown): number {
   if (error instanceof Interrupted) return interruptedExitCode;
+  if (error instanceof NotStarted) return 125;
   if (!(error instanceof CommanderError))
     return isClusterError(error, "INVALID_ARGUMENT") ? 125 : 1;
   // A group without a subcommand, such as `skep service`, prints its help like docker.

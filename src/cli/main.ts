@@ -6,7 +6,8 @@ import { HiddenValues } from "./hidden-values.ts";
 import { makeProgram, withHelpLast } from "./program.ts";
 import { endpointOf, spelledOut } from "./root-command.ts";
 import { problemText, type Session } from "./session.ts";
-import { escapeControl, escapeControlInLines, escapeOutput } from "./text/escape-control.ts";
+import { escapeControl, escapeOutput } from "./text/escape-control.ts";
+import { printMessage } from "./text/print-message.ts";
 
 const completionMs = 2_000;
 const hidden = new HiddenValues();
@@ -31,7 +32,7 @@ async function main(argv: readonly string[]): Promise<void> {
   // The reader of a pipe may close it early (`skep events | head -1`).
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
     if (unfinished === undefined) process.exit(error.code === "EPIPE" ? 0 : 1);
-    process.stderr.write(`${problemText(new Error(`the output was closed: ${unfinished}`))}\n`);
+    printMessage(`the output was closed: ${unfinished}`);
     process.exit(closedPipeExitCode);
   });
   try {
@@ -61,14 +62,12 @@ async function printCandidates(words: readonly string[], interrupted: AbortSigna
 
 function report(error: unknown): number {
   // Commander has already printed its own errors.
-  if (!(error instanceof CommanderError))
-    process.stderr.write(`${hidden.shown(problemText(error))}\n`);
+  if (!(error instanceof CommanderError)) printMessage(hidden.shown(problemText(error)));
   return exitCodeOf(error);
 }
 
 function openSession(endpoint: Endpoint, interrupted: AbortSignal): Session {
-  const teller = (title: string) => (text: string) =>
-    void process.stderr.write(`${title}: ${escapeControlInLines(text)}\n`);
+  const teller = (title: string) => (text: string) => printMessage(`${title}: ${text}`);
   const warn = teller("WARNING");
   client ??= ApiClient.of(endpoint, { warn, note: teller("Note"), interrupted });
   return {

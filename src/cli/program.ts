@@ -174,9 +174,11 @@ const groupsByPurpose: Readonly<Record<string, readonly Group[]>> = {
 export async function makeProgram(
   argv: readonly string[],
   open: (endpoint: Endpoint) => ReturnType<OpenSession>,
+  loadsAll = false,
 ): Promise<Command> {
   let scope: Endpoint["scope"];
-  const program = new RootCommand("skep")
+  const openSession = (): ReturnType<OpenSession> => open({ ...endpointOf(program), scope });
+  const program: Command = new RootCommand(openSession, () => makeProgram([], open, true))
     .description("Manage a Skep cluster")
     .option(
       "-H, --host <socket>",
@@ -200,11 +202,10 @@ export async function makeProgram(
     })
     .exitOverride();
   const chosen = splitAtCommand(spelledOut(argv))[1][0];
-  const openSession = (): ReturnType<OpenSession> => open({ ...endpointOf(program), scope });
   for (const [purpose, groups] of Object.entries(groupsByPurpose)) {
     program.commandsGroup(purpose);
     for (const group of groups) {
-      if (chosen !== undefined && Object.hasOwn(group.words, chosen)) {
+      if (loadsAll || Object.hasOwn(group.words, chosen ?? "")) {
         (await group.load())(program, openSession);
       } else {
         for (const [word, text] of Object.entries(group.words)) {

@@ -2,14 +2,35 @@ import { type Command, CommanderError, type ParseOptions } from "commander";
 import { chooseEndpoint, contextsPath, readContexts } from "../client/connection/contexts.ts";
 import type { Endpoint } from "../client/connection/endpoint.ts";
 import { CliCommand } from "./command.ts";
-import { flagAdvice, projectEquivalent, shortForms } from "./help/compose-commands.ts";
+import {
+  fillPlaceholders,
+  flagAdvice,
+  projectEquivalent,
+  shortForms,
+} from "./help/compose-commands.ts";
 import { hintForDockerCommand } from "./help/docker-commands.ts";
+import { guessCommands } from "./help/guessed-commands.ts";
+import type { OpenSession } from "./session.ts";
 
 const flagsWithValue = ["-H", "--host", "-c", "--context", "--tlscacert", "--tlscert", "--tlskey"];
 const projectFlag = /^(-p|-f|--(file|env-file|profile|project-name|project-directory))(=|$)/;
 
 /** `skep` itself. It takes the short forms of commands, and answers the habits of Docker and Compose. */
 export class RootCommand extends CliCommand {
+  readonly #open: OpenSession;
+  readonly #loadAll: () => Promise<Command>;
+  #running: Command | undefined;
+
+  /** `loadAll` builds the program with all its groups, in which an unknown word is looked up. */
+  constructor(open: OpenSession, loadAll: () => Promise<Command>) {
+    super("skep");
+    this.#open = open;
+    this.#loadAll = loadAll;
+    this.hook("preAction", (_, command) => {
+      this.#running = command;
+    });
+  }
+
   override async parseAsync(argv: readonly string[], options?: ParseOptions): Promise<this> {
     const full = spelledOut(argv);
     const [flags, words] = splitAtCommand(full);
@@ -17,24 +38,46 @@ export class RootCommand extends CliCommand {
     // After some commands, -f means --follow or --format.
     const late = early?.replace(/^-f/, "--file");
     if (early) this.error(`error: ${early} follows the command, as in \`skep deploy ${late} …\``);
-    if (!this.commands.some((command) => command.name() === words[0])) {
+    if (words[0] && !this.commands.some((command) => command.name() === words[0])) {
       const hint = hintForDockerCommand(words, () => {
         this.parseOptions(flags);
         return endpointOf(this).host;
       });
-      if (hint) throw new Error(hint);
+      if (hint) throw new Error(await withProjectNames(hint, words));
+      const guess = guessCommands(words[0], await this.#loadAll());
+      if (guess) throw new Error(`skep has no command "${words[0]}"\n${guess}`);
     }
     try {
       return await super.parseAsync(full, options);
     } catch (error) {
-      if (error instanceof CommanderError && error.code === "commander.unknownOption")
-        for (const advice of flagAdvice(words)) this.configureOutput().writeErr?.(`${advice}\n`);
+      if (error instanceof CommanderError) {
+        for (const advice of await this.#usageAdvice(error, words))
+          await this.#advise(advice, words);
+      } else if (this.#running) {
+        const { addServiceSuggestions } = await import("./project/service-suggestions.ts");
+        await addServiceSuggestions(error, this.#running, this.#open);
+      }
       throw error;
     } finally {
       const equivalent = projectEquivalent(words);
       if (equivalent && (await meansProject(words)))
-        this.configureOutput().writeErr?.(`Note: this is not Compose's command; ${equivalent}.\n`);
+        await this.#advise(`Note: this is not Compose's command; ${equivalent}.`, words);
     }
+  }
+
+  async #usageAdvice({ code }: CommanderError, words: readonly string[]): Promise<string[]> {
+    if (code === "commander.unknownOption") return flagAdvice(words);
+    const [first, second = ""] = words;
+    const group = this.commands.find((command) => command.name() === first);
+    const isInGroup = group?.commands.some((command) => command.name() === second);
+    if (code !== "commander.unknownCommand" || !group || isInGroup) return [];
+    // The word may belong to another group, as in `skep swarm upgrade`.
+    const guess = guessCommands(second, await this.#loadAll());
+    return guess ? [guess] : [];
+  }
+
+  async #advise(advice: string, words: readonly string[]): Promise<void> {
+    this.configureOutput().writeErr?.(`${await withProjectNames(advice, words)}\n`);
   }
 }
 
@@ -62,7 +105,15 @@ export function endpointOf(program: Command): Endpoint {
 }
 
 async function meansProject(words: readonly string[]): Promise<boolean> {
-  if (words.includes("-p")) return true;
+  return words.includes("-p") || Boolean(await stackOfFolder());
+}
+
+async function withProjectNames(advice: string, words: readonly string[]): Promise<string> {
+  const stack = await stackOfFolder();
+  return stack ? fillPlaceholders(advice, words, stack) : advice;
+}
+
+async function stackOfFolder(): Promise<string | undefined> {
   const { projectStack } = await import("./project/open-project.ts");
-  return await projectStack().then(Boolean, () => false);
+  return await projectStack().catch(() => undefined);
 }

@@ -99,15 +99,20 @@ export async function forEachName(
   names: readonly string[],
   remove: (name: string) => Promise<string>,
 ): Promise<void> {
-  const problems: string[] = [];
+  const errors: unknown[] = [];
   for (const name of names) {
     try {
       session.print(await remove(name));
     } catch (error) {
-      problems.push(problemText(error));
+      errors.push(error);
     }
   }
-  if (problems.length > 0) throw new Error(problems.join("\n"));
+  throwAll(errors);
+}
+
+/** Throws the errors, if there are any, as one that has a line for each. */
+export function throwAll(errors: readonly unknown[]): void {
+  if (errors.length > 0) throw new AggregateError(errors, errors.map(problemText).join("\n"));
 }
 
 /** The action of a command that does the same to each of its arguments, and prints those with which it succeeds. */

@@ -12,7 +12,7 @@ export function proxyGapWarnings(spec: ServiceSpec, before: ServiceSpec | null):
   const isKnown = before !== null && hasGap(before) && sameTaskSpec(before.task, spec.task);
   if (!hasGap(spec) || isKnown) return [];
   return [
-    `service ${spec.annotations?.name} has Traefik's labels, and an update stops all its tasks before new ones run, so requests fail until Traefik's next poll, up to 15 s after that; use the update order start-first, or more replicas than an update replaces at a time`,
+    `service ${spec.annotations?.name} has Traefik's labels, and an update stops all its tasks before new ones run: requests fail until Traefik's next poll, up to 15 s after that; use the update order start-first, or more replicas than an update replaces at a time`,
   ];
 }
 

@@ -8,6 +8,7 @@ import type { Random } from "../base/random.ts";
 import { dockerVersion } from "../base/version.ts";
 import { type Audit, audited } from "./access/audit.ts";
 import type { Caller } from "./access/caller.ts";
+import { DeployRefusal } from "./access/deploy-refusal.ts";
 import { Gate, type RightSources } from "./access/gate.ts";
 import { withoutStoredValues } from "./access/hide-values.ts";
 import type { Backend } from "./backend.ts";
@@ -134,7 +135,13 @@ export class RestApp {
   }
 
   async #serve(caller: Caller, route: Route, request: RestRequest): Promise<Reply> {
-    const context = this.#gate.admit(caller, route, request, this.#context);
+    let context: RestContext;
+    try {
+      context = this.#gate.admit(caller, route, request, this.#context);
+    } catch (error) {
+      if (!(error instanceof DeployRefusal)) throw error;
+      throw await error.withRight(route, request, this.#context.backend.cluster);
+    }
     const ignored = admitQuery(`${route.method} ${route.pattern}`, request.query);
     const onJson = (body: unknown): void => {
       request.onJson?.(body);

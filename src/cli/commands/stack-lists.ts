@@ -5,6 +5,7 @@ import { checkStackName, stackLabel } from "../../project/names.ts";
 import { invalid, splitPair } from "../../project/values/values.ts";
 import { printTasks, type TaskListOptions } from "../output/tasks.ts";
 import { chosenStack, type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
+import { suggestServices } from "../project/service-suggestions.ts";
 import { fullServiceNames } from "../project/short-names.ts";
 import { ofProject } from "../project/stack-and-services.ts";
 import {
@@ -87,7 +88,10 @@ export function addStackLists(stack: Command, open: OpenSession): void {
             filters: filterQuery(options.filter ?? [], { service: [service] }),
           });
       }
-      if (tasks.length === 0) throw new Error(`nothing found in stack: ${name}`);
+      if (tasks.length === 0) {
+        const hint = given === undefined ? "" : await suggestServices(session, [given], options);
+        throw new Error(`nothing found in stack: ${name}${hint}`);
+      }
       await printTasks(session, tasks, options);
     });
   for (const command of [ofServices, ofTasks]) withProjectFlags(command);

@@ -43,6 +43,7 @@ import { checkNoneUnderWay, listReleases } from "../stacks/release-calls.ts";
 import { servicesOf } from "../stacks/stack-state.ts";
 import { hideStored } from "../stacks/stored-values.ts";
 import { escapeControlInLines } from "../text/escape-control.ts";
+import { printMessage } from "../text/print-message.ts";
 import { withBuildFlags, withImageFlags } from "./deploy.ts";
 import { addStackLists } from "./stack-lists.ts";
 
@@ -160,8 +161,7 @@ export function addStackCommands(program: Command, open: OpenSession): void {
           options.composeFile || options.json
             ? shown
             : maskJson(shown, (text) => text.replaceAll("$", "$$$$"));
-        for (const warning of warnings)
-          process.stderr.write(`WARNING: ${escapeControlInLines(warning)}\n`);
+        for (const warning of warnings) printMessage(`WARNING: ${warning}`);
         process.stdout.write(
           `${options.json ? JSON.stringify(content) : configText(model, content)}\n`,
         );

@@ -1,8 +1,10 @@
 import type { Command } from "commander";
+import { invalidArgument } from "../../base/errors.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { invalid, parseChoice, splitPair } from "../../project/values/values.ts";
 import { timeExamples } from "../input/times.ts";
 import { type ProjectFlags, projectStack, withProjectFlags } from "../project/open-project.ts";
+import { suggestServices } from "../project/service-suggestions.ts";
 import { choosesProject, fullServiceNames } from "../project/short-names.ts";
 import { collect, type OpenSession, printList } from "../session.ts";
 import { listStanding } from "../stacks/stack-state.ts";
@@ -54,8 +56,10 @@ export function addTopCommand(program: Command, open: OpenSession): void {
         !viewOf(view) &&
         at === undefined &&
         !(await session.client.services.inspect(service).catch(ignoring(404)))
-      )
-        throw invalid("top", view, wantedWords);
+      ) {
+        const { message } = invalid("top", view, wantedWords);
+        throw invalidArgument(message + (await suggestServices(session, [service], options)));
+      }
       const past = at === undefined ? undefined : await fetchPast(session.client, selection, at);
       const metrics =
         past?.metrics ?? (await fetchMetrics(session.client, selection, session.interrupted));

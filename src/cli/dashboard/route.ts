@@ -38,7 +38,7 @@ export async function sendAll(socket: WebSocket, chunks: AsyncIterable<Buffer>):
 
 /** Pure: the HTTP status and the message with which the page learns of an error. */
 export function failureOf(error: unknown): SocketErrorJson {
-  const message = errorMessage(error).replace(/rpc error: code = \w+ desc = /, "");
+  const message = errorMessage(error);
   if (error instanceof ApiError) return { status: error.status, message };
   if (isClusterError(error, "INVALID_ARGUMENT")) return { status: 400, message };
   return { status: isClusterError(error, "UNAVAILABLE") ? 502 : 500, message };

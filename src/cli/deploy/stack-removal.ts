@@ -88,10 +88,11 @@ export async function removeStack(
   }
   const kept = new Set(volumes.map(({ ID }) => ID));
   for (const id of kept) session.print(escapeControl(`Keeping volume ${id}`));
-  if (kept.size > 0)
-    session.print(
-      "The next deploy finds the data again; `skep volume rm --cluster VOLUME` deletes it.",
-    );
+  if (kept.size > 0) session.print("The next deploy finds the data again.");
+  // A command that is ready to copy must not name an external volume.
+  const own = new Set(volumes.flatMap(({ ID, Labels }) => (Labels[stackLabel] === name ? ID : [])));
+  if (own.size > 0)
+    session.print(`To delete it:\n  skep volume rm --cluster ${[...own].join(" ")}`);
   if (kept.size > 0 && (await expiriesIfKnown(session)).some(({ Stack }) => Stack === name))
     session.print("The stack's own volumes still expire; `skep stack ls` says when.");
   await printKeptVariables(session, name);

@@ -34,6 +34,17 @@ export const equivalents: ReadonlyMap<string, string> = new Map(
   }),
 );
 
+/** Flags of Compose that take no value, and choose no other project. */
+const plainFlag = /^(-[dvitT]+|--(rm|volumes|force|remove-orphans|no-deps|json))$/;
+
+/** Pure: puts the project's stack and the typed service into advice, unless the words may mean other ones. */
+export function fillPlaceholders(advice: string, words: readonly string[], stack: string): string {
+  const [command = "", name] = words.filter((word) => word !== "compose" && !plainFlag.test(word));
+  if (name === undefined) return advice.replace(/\bSTACK/g, stack);
+  if (!equivalents.has(command) || !/^\w[\w.-]*$/.test(name)) return advice;
+  return advice.replace("STACK_", `${stack}_`).replaceAll("SERVICE", name);
+}
+
 /** Command lines that have Docker's meaning, although somebody in a project may expect that of Compose. */
 const ambiguous: Readonly<Record<string, RegExp>> = {
   ps: /^ps( |$)/,

@@ -22,7 +22,7 @@ import { membershipProblem, needsPackage, type Offer } from "./host-problems.ts"
 import { Installer } from "./installer.ts";
 import { awaitNode, initSwarm, joinSwarm } from "./join-swarm.ts";
 import { chosenManagers, managersLabel } from "./marks.ts";
-import { reportText } from "./network-check.ts";
+import { reportText } from "./network-report.ts";
 import { NodeLogins } from "./node-logins.ts";
 import { choosePackages } from "./packages.ts";
 import { joinSocketGroup } from "./socket-group.ts";

@@ -207,8 +207,9 @@ function warnOfIdle(session: Session, name: string, idle: readonly ClusterVolume
   for (const { Note } of idle) if (Note) session.warn(Note);
   const unnamed = idle.filter(({ Note }) => !Note);
   if (unnamed.length === 0) return;
+  const moves = unnamed.map(({ ID }) => `\n    skep volume move ${ID} NODE`).join("");
   session.warn(
-    `${name} keeps ${namesOf(unnamed)}, which no service names; \`skep volume move VOLUME NODE\` moves a volume`,
+    `${name} keeps ${namesOf(unnamed)}, which no service names\n  To move the data to a node of your choice:${moves}`,
   );
 }
 

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { invalid } from "../../project/values/values.ts";
-import { type OpenSession, problemText, type Session } from "../session.ts";
+import { type OpenSession, type Session, throwAll } from "../session.ts";
 import { formatTemplate, isTemplate } from "../text/list.ts";
 
 /** A kind of object that has an `inspect` command, such as nodes: how the command describes, finds and shows them. */
@@ -45,18 +45,18 @@ async function show<T>(
 ): Promise<void> {
   const render = rendererOf(options, kind);
   const found: T[] = [];
-  const problems: string[] = [];
+  const errors: unknown[] = [];
   for (const name of names) {
     try {
       const result = await kind.get(session, name, options);
       found.push(...(Array.isArray(result) ? result : [result]));
     } catch (error) {
-      problems.push(problemText(error));
+      errors.push(error);
     }
   }
   const text = render(found);
   if (text !== "") session.print(text, isTemplate(options.format));
-  if (problems.length > 0) throw new Error(problems.join("\n"));
+  throwAll(errors);
 }
 
 // Called before any object is requested, so that an invalid template is reported even when no object exists.

@@ -1,10 +1,7 @@
-import { editDistance } from "../../base/edit-distance.ts";
-import { byText } from "../../base/lists.ts";
 import { hasReason } from "../../client/routes/api-error.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import type { Session } from "../session.ts";
-
-const suggestionsMax = 3;
+import { similarNames } from "../text/similar-names.ts";
 
 /**
  * Warns of external volumes that no node has, because a misspelt name would silently give a service an empty one.
@@ -35,18 +32,4 @@ export async function warnOfMissingVolumes(session: Session, model: StackModel):
     );
   }
   return missing;
-}
-
-/** Pure: the existing names that differ from `name` by a typo or by a stack's prefix, the closest first. */
-export function similarNames(name: string, existing: readonly string[]): string[] {
-  const distanceTo = (other: string) => editDistance(name.toLowerCase(), other.toLowerCase());
-  const withoutStack = (text: string) => text.slice(text.indexOf("_") + 1);
-  const isSimilar = (other: string) =>
-    distanceTo(other) <= (name.length > 4 ? 2 : 1) ||
-    other.endsWith(`_${name}`) ||
-    withoutStack(other) === withoutStack(name);
-  return [...new Set(existing)]
-    .filter(isSimilar)
-    .sort((a, b) => distanceTo(a) - distanceTo(b) || byText(a, b))
-    .slice(0, suggestionsMax);
 }

@@ -1,9 +1,8 @@
-import { interruptedExitCode } from "../exit-code.ts";
+import { interruptedExitCode, NotStarted } from "../exit-code.ts";
 import { withClientValue } from "../service/items.ts";
 import { problemText, type Session } from "../session.ts";
 import { consoleSizeOf, copyStreams, type ExecOptions } from "./exec.ts";
 
-const refusedExitCode = 125;
 const lostExitCode = 255;
 
 /** The fields of a request for a command that has this program's input, and its terminal if there is one. */
@@ -49,8 +48,7 @@ export async function attendRun(
   return lostExitCode;
 }
 
-/** Prints the error. With the CLI's usual exit code 1, a script could not tell a refusal from a command that has failed. */
-export function refused(error: unknown): number {
-  process.stderr.write(`${problemText(error)}\n`);
-  return refusedExitCode;
+/** For `catch`: gives the error the exit code of a command that has not started. */
+export function refused(error: unknown): never {
+  throw new NotStarted([error], problemText(error));
 }

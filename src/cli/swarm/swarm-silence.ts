@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { parseDuration } from "../../project/values/values.ts";
+import { suggestServices } from "../project/service-suggestions.ts";
 import { fullServiceNames, fullVolumeNames, serviceStacks } from "../project/short-names.ts";
 import type { OpenSession, Session } from "../session.ts";
 import { volumesIfKnown } from "../volumes/volume-calls.ts";
@@ -28,7 +29,9 @@ export function addSilenceCommands(swarm: Command, open: OpenSession): void {
         const Name = name && (await fullNameOf(session, name));
         const { Problems } = await session.client.swarm.silence({ Kind, Name, For }).catch(explain);
         if (Name && Problems.length === 0 && !(await isKnown(session, Name)))
-          session.warn(`no node, service, volume, site or stack is named ${Name} at the moment`);
+          session.warn(
+            `no node, service, volume, site or stack is named ${Name} at the moment${await suggestServices(session, [Name])}`,
+          );
         session.print(
           `The silence lasts for ${time}. It covers ${Problems.length > 0 ? "these problems:" : "no problem at the moment."}`,
         );

@@ -67,7 +67,7 @@ export async function warnOfLocalData(
   }
   for (const { task, path } of local) {
     session.warn(
-      `${taskLabel(task, services)} writes to ${path} on ${name}, and that data does not follow it to another node`,
+      `${taskLabel(task, services)} writes to ${path} on ${name}, and a drain does not move that data; a task on another node would start without it`,
     );
   }
 }

@@ -2,6 +2,12 @@ import type { IncomingMessage } from "node:http";
 import { reasonHeader } from "../../api/syntax/reasons/kinds.ts";
 import { ApiError } from "../routes/api-error.ts";
 
+/** It must work for root and for users, whom a manager without a leader shows only its problems. */
+const noLeaderAdvice = `  To see which managers must run:
+    skep status
+  Only if the missing ones are lost for good, run this as root on the host of one that is left:
+    skep swarm init --force-new-cluster`;
+
 /** The error for a response with a status of 400 or more. */
 export function apiError(answer: IncomingMessage, bytes: Buffer): ApiError {
   // skepd always sends a message, so an empty body comes from another server.
@@ -15,7 +21,13 @@ export function apiError(answer: IncomingMessage, bytes: Buffer): ApiError {
     // The body is not JSON, so it is shown unchanged.
   }
   const reason = answer.headers[reasonHeader]?.toString();
-  return new ApiError(answer.statusCode ?? 500, withOwnCommands(message), reason);
+  return new ApiError(answer.statusCode ?? 500, ownWording(message), reason);
+}
+
+/** Pure: a message of the API as Skep's clients show it. The API keeps the texts that Docker's clients match. */
+export function ownWording(message: string): string {
+  const text = withOwnCommands(message).replaceAll(/rpc error: code = \w+ desc = /g, "");
+  return text.replace(/^The swarm does not have a leader\..*/, `$&\n${noLeaderAdvice}`);
 }
 
 /** Pure: replaces "docker" by "skep" in the commands that error messages suggest. The API sends Docker's own texts. */

@@ -86,8 +86,8 @@ export function ingressIsFull(ingress: Network): string {
   const subnet = ingress.ipam?.configs[0]?.subnet ?? "its subnet";
   return (
     `network ${name}: ${subnet} has too few addresses for all nodes, and nodes without one do not accept connections to published ports. ` +
-    `Recreate it with a larger subnet while no service publishes ports: network rm ${name}, ` +
-    `then network create --driver overlay --ingress --subnet 10.255.0.0/16 ${name}`
+    `Recreate it with a larger subnet while no service publishes ports: run "skep network rm ${name}", ` +
+    `then "skep network create --driver overlay --ingress --subnet 10.255.0.0/16 ${name}"`
   );
 }
 

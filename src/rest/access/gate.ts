@@ -4,6 +4,7 @@ import { errorMessage } from "../../base/errors.ts";
 import { notManagerError } from "../http/http-error.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import type { Caller } from "./caller.ts";
+import { DeployRefusal } from "./deploy-refusal.ts";
 import { lacks, Refusal } from "./refusal.ts";
 import { deployedStacks, type Policy, type Rights } from "./rights.ts";
 import { levelOf } from "./route-levels.ts";
@@ -71,10 +72,9 @@ export class Gate {
     if ((level === "view" || level === "deploy") && deployedStacks(rights).length > 0)
       return { ...context, backend: stackBackend(whole.backend, deployer) };
     const hint = source === "none" ? "; the daemon's access file does not list this name" : "";
-    throw lacks(user, {
-      right: isReading ? "read" : level === "deploy" ? "deploy=STACK" : "admin",
-      action: `call ${request.method} ${request.path}${hint}`,
-    });
+    const action = `call ${request.method} ${request.path}${hint}`;
+    if (level === "deploy") throw new DeployRefusal(user, { rights, source }, action);
+    throw lacks(user, { right: isReading ? "read" : "admin", action });
   }
 
   #look(caller: Caller, { pattern }: Route, { backend }: RestContext) {

@@ -147,6 +147,27 @@ describe("the users of a swarm, with real sshd", function () {
     assert.match(await sh("skep node ls", second), /Leader.*exit 0$/s);
   });
 
+  it("gives an administrator the same advice as root without a quorum", async () => {
+    await skep(first, "user", "update", "ci", "admin");
+    await second.stop();
+    try {
+      await until("a manager that is cut off", 90_000, async () =>
+        /exit 1$/.test(await sh("skep ps")),
+      );
+      for (const line of ["status", "node ls", "service scale shop_db=2"]) {
+        const { stdout, stderr } = await first.skep(...line.split(" "));
+        for (const output of [stdout + stderr, await sh(`skep ${line}`)]) {
+          assert.match(output, /skep swarm init --force-new-cluster/);
+          assert.doesNotMatch(output, /rpc error/);
+        }
+      }
+    } finally {
+      await second.start();
+    }
+    await until("a leader", 90_000, () => nodesOf(second).catch(() => undefined));
+    await skep(first, "user", "update", "ci", "read");
+  });
+
   it("locks a removed user out of every manager, with open streams and an open login", async () => {
     const shared = "ssh -S login $DOCKER_HOST";
     const ask = `printf 'GET /access/whoami HTTP/1.0\\r\\n\\r\\n' | ${shared} api`;

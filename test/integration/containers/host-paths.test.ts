@@ -87,6 +87,7 @@ describe("a project with paths of the hosts", function () {
     const { exitCode, stderr } = await cluster.first.skep("node", "drain", "--wait", id);
     assert.equal(exitCode, 1, stderr);
     assert.match(stderr, /new\/db has its data on node \S+, so service site_db stays there/);
+    assert.doesNotMatch(stderr, /does not follow/);
     assert.deepEqual(await nodesOfTasks("db"), [id]);
     await skep(cluster.first, "node", "update", "--availability", "active", id);
   });
@@ -94,7 +95,7 @@ describe("a project with paths of the hosts", function () {
   it("says in a drain that the data of a freed path does not follow", async () => {
     const [id = ""] = await nodesOfTasks("logs");
     const { stderr } = await cluster.first.skep("node", "update", "--availability", "drain", id);
-    assert.match(stderr, /site_logs\.1 writes to \S+all on \S+, and that data does not follow/);
+    assert.match(stderr, /site_logs\.1 writes to \S+all on \S+, and a drain does not move that/);
     await until("another node", waitMs, async () => (await nodesOfTasks("logs"))[0] !== id);
   });
 

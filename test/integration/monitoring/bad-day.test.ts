@@ -60,6 +60,7 @@ describe("the commands for a bad day, by users with roles", function () {
         env: {
           PATH: process.env["PATH"],
           HOME: folder,
+          SKEP_WRAP: "0",
           DOCKER_HOST: `tcp://${daemon.host.ip}:2376`,
           DOCKER_TLS_VERIFY: "1",
           DOCKER_CERT_PATH: user,

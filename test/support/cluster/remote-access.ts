@@ -9,7 +9,13 @@ import type { TestHost } from "./test-hosts.ts";
 export function runAsClient(laptop: TestHost, daemon: TestDaemon, script: string): Promise<string> {
   const { ip } = daemon.host;
   return laptop.exec([
-    ...["env", "-i", `HOME=${laptop.stateDir}`, `XDG_RUNTIME_DIR=${laptop.stateDir}`],
+    ...[
+      "env",
+      "-i",
+      "SKEP_WRAP=0",
+      `HOME=${laptop.stateDir}`,
+      `XDG_RUNTIME_DIR=${laptop.stateDir}`,
+    ],
     `PATH=${join(laptop.stateDir, "bin")}:${join(binaries.skep, "..")}:${process.env["PATH"]}`,
     ...[`TCP=tcp://${ip}:2376`, `SSH=ssh://root@${ip}`, `SOCKET=${daemon.socket}`],
     ...["sh", "-c", `cd; exec 2>&1; ${script}; printf "exit $?"`],

@@ -60,6 +60,7 @@ export function noOwnDaemon(home: string): Record<string, string> {
   return {
     DOCKER_HOST: `unix://${home}/none.sock`,
     SKEP_QUIET_CONTEXT: "1",
+    SKEP_WRAP: "0",
     XDG_RUNTIME_DIR: home,
   };
 }

@@ -38,7 +38,7 @@ export class MachineAgent {
     const { pid } = (await this.#call("guest-exec", {
       path: "/bin/bash",
       arg: ["-c", command],
-      env: [path, "HOME=/root", "LANG=C.UTF-8"],
+      env: [path, "HOME=/root", "LANG=C.UTF-8", "SKEP_WRAP=0"],
       "input-data": Buffer.from(input).toString("base64"),
       "capture-output": true,
     })) as { pid: number };

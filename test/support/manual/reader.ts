@@ -106,7 +106,7 @@ export class Reader {
     const script = `cd; [ ! -e .pwd ] || cd "$(cat .pwd)"; trap 'pwd >~/.pwd' EXIT; exec 2>&1\n${command}`;
     const folders = [join(host.stateDir, "bin"), dirname(binaries.skep), process.env["PATH"]];
     return tryCommand("nsenter", [`--net=/run/netns/${host.name}`, "sh", "-c", script], {
-      env: { ...env, HOME: host.stateDir, PATH: folders.join(":") },
+      env: { ...env, SKEP_WRAP: "0", HOME: host.stateDir, PATH: folders.join(":") },
       timeoutMs: commandMs,
     });
   }

@@ -35,7 +35,12 @@ export function dockerRunner(socket: string, configFolder: string, workFolder: s
     await tryCommand("docker", ["-H", `unix://${socket}`, ...args], {
       timeoutMs: 60_000,
       cwd: workFolder,
-      env: { PATH: process.env["PATH"] ?? "", HOME: configFolder, DOCKER_CONFIG: configFolder },
+      env: {
+        PATH: process.env["PATH"] ?? "",
+        HOME: configFolder,
+        SKEP_WRAP: "0",
+        DOCKER_CONFIG: configFolder,
+      },
       ...(input === undefined ? {} : { input }),
     });
 }

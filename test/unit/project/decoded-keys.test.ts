@@ -153,7 +153,8 @@ table("an override", (files: string[]) => fields(...files), {
 
 table("a mistake in a service", (keys: string) => read(fileOf(keys)).errors.join(), {
   "gets a hint for two letters of a long key": ["imgae: x", /did you mean image/],
-  "gets none for two letters of a short key": ["usre: x", /has no key usre$/],
+  "gets none for two letters of a short key": ["usxy: x", /has no key usxy$/],
+  "gets one for swapped letters": ["usre: x", /did you mean user\?$/],
   "names the bounds of a number": ["ports: [{target: 70000}]", /to 65535/],
   "may be a circle of extends": ["extends: a", /a extends itself/],
   "may be a missing base": ["extends: b", /no service b to extend/],

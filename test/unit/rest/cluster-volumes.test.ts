@@ -97,12 +97,17 @@ describe("the routes of the cluster's volumes", () => {
     // It would take "media" along.
     ["ci", "POST /swarm/volumes/shop_uploads/move?node=host3", "admin"],
     ["ci", "POST /swarm/volumes/prune", "admin"],
-    ["bob", "POST /swarm/volumes/shop_db/move?node=host3", "deploy=STACK"],
   ] as const;
   for (const [user, line, right] of refused) {
     it(`refuse ${user} to ${line}`, async () =>
       assert.equal(await api.missingRight(user, line), right));
   }
+
+  it("refuse a reader a move", async () => {
+    const answer = await api.call("bob", "POST /swarm/volumes/shop_db/move?node=host3");
+    assert.equal(answer.status, 403);
+    assert.match(answer.text(), /bob lacks the right to deploy/);
+  });
 
   it("let a deployer move and remove the own volumes, and record that", async () => {
     await api.allowed("ci", "POST /swarm/volumes/shop_db/move?node=host3");

@@ -184,7 +184,7 @@ function applyOption(route: RouteSpec, option: string, fail: Fail): void {
     applyName(route, name as keyof typeof namingOptions, value, fail);
   else {
     throw fail(
-      "the options are sticky, protocol=grpc or h2c, http=serve, http2=off, strip, hsts, redirect=HOST, login=SECRET, error-page=CONFIG, compress, rate=100/m, slow=500ms, errors=5%, and allow=SUBNET or deny=SUBNET for each subnet",
+      "the options are sticky, protocol=grpc or h2c, http=serve, http2=off, strip, hsts, redirect=HOST, login=SECRET, error-page=CONFIG and compress; for limits, rate=100/m, slow=500ms, errors=5%, and allow=SUBNET or deny=SUBNET for each subnet",
     );
   }
 }

@@ -213,7 +213,7 @@ const scanBytes = 4 * 1024 * 1024;
 function lostEntries(index: number, last: number): ClusterError {
   return new ClusterError(
     "DATA_LOSS",
-    `the raft log of this manager ends with entry ${last}, but it has already acknowledged entry ${index}, so an older copy of its data must have been restored; ${replaceManager}`,
+    `the raft log of this manager ends with entry ${last}, but it has already acknowledged entry ${index}: an older copy of its data must have been restored; ${replaceManager}`,
   );
 }
 

@@ -195,8 +195,8 @@ table(
 );
 
 table("the advice for a full ingress network", ingressIsFull, {
-  "has its name": [dual, /network rm backend,/],
-  "or else its id": [bridge, /network rm local,/],
+  "has its name": [dual, /network rm backend",/],
+  "or else its id": [bridge, /network rm local",/],
 });
 
 table(

@@ -34,7 +34,9 @@ describe("the API with roles", () => {
   it("refuses every change of a reader, and all but a ping of a stranger", async () => {
     for (const { method, pattern } of allRoutes.filter((route) => route.pattern !== "/_ping")) {
       const line = `${method} ${pattern.replaceAll(/\{.*?\}/g, "x")}`;
-      assert.ok(await api.missingRight(method === "GET" ? "eve" : "bob", line));
+      const answer = await api.call(method === "GET" ? "eve" : "bob", line);
+      assert.equal(answer.status, 403, line);
+      assert.match(answer.text(), /lacks the right/);
     }
   });
 

@@ -117,7 +117,7 @@ describe("the releases of a deployer", () => {
       "DELETE /stacks/shop/releases",
     ]) {
       assert.equal(await api.missingRight("eu", line, {}), "deploy=shop");
-      assert.equal(await api.missingRight("bob", line, {}), "deploy=STACK");
+      assert.equal(await api.missingRight("bob", line, {}), "deploy=shop");
     }
     assert.equal(await api.missingRight("eu", "GET /stacks/shop/releases/1"), "deploy=shop");
     assert.deepEqual(await api.allowed("eu", "GET /releases"), []);

@@ -54,6 +54,6 @@ describe("the routes of a stack, for a right with *", () => {
   it("give no values to a user who deploys nothing", async () =>
     assert.equal(
       await api.missingRight("bare", "GET /stacks/shop/variables/values"),
-      "deploy=STACK",
+      "deploy=shop",
     ));
 });

@@ -127,6 +127,15 @@ describe("the users of the swarm at the API", () => {
     }
   });
 
+  it("learn the right that a service needs only if they may see it", async () => {
+    await api.allowed("root", "POST /services/create", service("shop", "web", 8080));
+    await api.allowed("root", "POST /swarm/users/eve/create", { Rights: ["port=80"] });
+    const refusal = async (user: string) =>
+      (await api.call(user, "DELETE /services/shop_web")).text();
+    assert.match(await refusal("bob"), /skep user update bob --grant deploy=shop"/);
+    assert.match(await refusal("eve"), /eve lacks the right to deploy, /);
+  });
+
   it("can only see what is wrong at a manager that is cut off", async () => {
     await api.allowed("bob", "GET /containers/json");
     isCutOff = true;

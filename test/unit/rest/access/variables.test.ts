@@ -29,8 +29,8 @@ describe("the rights to variables", () => {
 
   for (const [line, missing] of [
     [`GET ${path}`, { ci: "", bob: "", pr: "", eu: "env=shop" }],
-    [`GET ${path}/values`, { ci: "", bob: "deploy=STACK", pr: "", eu: "env=shop" }],
-    [`POST ${path}`, { ci: "", bob: "deploy=STACK", pr: "deploy=shop", eu: "deploy=shop" }],
+    [`GET ${path}/values`, { ci: "", bob: "deploy=shop", pr: "", eu: "env=shop" }],
+    [`POST ${path}`, { ci: "", bob: "deploy=shop", pr: "deploy=shop", eu: "deploy=shop" }],
   ] as const) {
     for (const [user, right] of Object.entries(missing)) {
       it(`${right ? "refuse" : "allow"} ${line} for ${user}`, async () => {

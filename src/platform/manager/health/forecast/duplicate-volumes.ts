@@ -16,7 +16,7 @@ export function duplicateVolumeRisks(view: StoreView, node: Node): Risk[] {
       if (!original || services.length === 0) return [];
       return {
         text: `volume ${id} of ${services.join(", ")} is a duplicate: its data is separate from that of ${name} on node ${original.hostname}`,
-        remedy: `to share one volume, save what you need of the duplicate, run "skep service rm ${services.join(" ")}" and "skep volume rm --cluster ${id}", and deploy with constraints that allow node ${original.hostname}`,
+        remedy: `to share one volume, save what you need of the duplicate, run "skep service rm ${services.join(" ")}" and "skep volume rm --cluster ${id}", then deploy with constraints that allow node ${original.hostname}`,
       };
     });
 }

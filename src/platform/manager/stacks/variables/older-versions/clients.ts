@@ -30,7 +30,7 @@ export function admitOlderRequest(
     const names = [...new Set([...differing, ...lostNames(view, release, unread)])];
     if (names.length === 0) return [];
     return [
-      `the services get the values of release ${release.rollbackTo} for ${names.join(", ")}, but a rollback leaves the stored variables alone, and the next deploy applies them again; \`skep env set\` and \`skep env unset\` change them`,
+      `the services get the values of release ${release.rollbackTo} for ${names.join(", ")}, but a rollback leaves the stored variables alone; the next deploy applies them again; \`skep env set\` and \`skep env unset\` change them`,
     ];
   }
   const isOutdated = inputs?.basedOn

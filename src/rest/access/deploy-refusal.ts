@@ -1,0 +1,38 @@
+import type { ClusterApi } from "../backend/cluster-api.ts";
+import type { RestRequest, Route } from "../http/request.ts";
+import { lacksAll, Refusal } from "./refusal.ts";
+import { stackOf } from "./stack/deployer.ts";
+import type { Standing } from "./standing.ts";
+
+/** Refuses a user who may deploy no stack at all. That is decided before the route has found the request's stack. */
+export class DeployRefusal extends Refusal {
+  readonly #user: string;
+  readonly #standing: Standing;
+  readonly #action: string;
+
+  constructor(user: string, standing: Standing, action: string) {
+    super(`${user} lacks the right to deploy, which is needed to ${action}`);
+    this.#user = user;
+    this.#standing = standing;
+    this.#action = action;
+  }
+
+  /** The refusal that names the missing right and how to grant it, if the request's URL leads to a stack. */
+  async withRight({ pattern }: Route, request: RestRequest, cluster: ClusterApi): Promise<Refusal> {
+    const { rights, source } = this.#standing;
+    const refusalFor = (stack: string) =>
+      lacksAll(this.#user, source, [
+        { right: stack === "" ? "admin" : `deploy=${stack}`, action: this.#action },
+      ]);
+    const { name, id: ref = "" } = request.params;
+    const stack = pattern.startsWith("/stacks/") ? name : request.query.get("stack");
+    if (stack) return refusalFor(stack);
+    // Only a reader may learn that a service exists, and which stack it is in.
+    if (!pattern.startsWith("/services/{id}") || !rights.has("read")) return this;
+    try {
+      return refusalFor(stackOf((await cluster.getService({ ref })).service?.spec));
+    } catch {
+      return this;
+    }
+  }
+}
