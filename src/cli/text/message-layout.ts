@@ -15,6 +15,7 @@ const sentenceEnd = '(?<=[^.\\s]{2}[.?]) (?=[A-Z"])';
 const clauseEnd = new RegExp(`; |${sentenceEnd}|${adviceColon}|(?<="), (?=or |then )`, "g");
 const phraseEnd = /(?<=.{30}[,:]) /g;
 const quotation = /"[^"]*"|`[^`]*`|(?<!\w)'[^']*'(?!\w)|\([^()]*\)/g;
+const commandLine = /^ +skep /;
 const finalCommand =
   /^(.*\b(?:[Rr]un|[Uu]se|with|then)):? (["`])((?:skep|sudo|docker|systemctl) (?:(?!\2).)+)\2\.?$/;
 /** The rest of a message after such a line is the output of another program. */
@@ -39,6 +40,7 @@ export function clausesOf(line: string): string[] {
 }
 
 function layOutLine(line: string): string[] {
+  if (commandLine.test(line)) return [line];
   const indent = " ".repeat(Math.max(0, line.search(/\S/)));
   return clausesOf(line.trimStart())
     .flatMap((clause) => {

@@ -26,5 +26,6 @@ table("the layout of a message", layOutMessage, {
     `${event}, ${"x".repeat(30)},\n  ${"y".repeat(30)}`,
   ],
   "keeps an indentation": [`a:\n  ${event}; wait`, `a:\n  ${event}\n    wait`],
+  "leaves an indented command alone": unchanged(`  skep volume backup  # ${event}; it pauses`),
   "leaves a task's log alone": unchanged(`web has failed\nits last log lines:\n${event}; wait`),
 });
