@@ -11,6 +11,21 @@ describe("the commands of a team in the simulator", function () {
     await simulate(["--seeds", "8", "--steps", "12"], required.split(" "));
   });
 
+  it("change each service only from its own inputs", async () => {
+    await simulate(
+      ["--partial", "--seeds", "30"],
+      [
+        ...["partial deploy", "set", "unset", "pending", "stop", "start", "rollback", "stray"],
+        ...["second stack", "run --build", "--no-build", "--build-arg"],
+        ...["forgotten -f", "forgotten --env-file"],
+      ],
+    );
+  });
+
+  it("avoid the known faults of partial changes", async () => {
+    await simulate(["--example", "all"], ["partial deploy"]);
+  });
+
   it("make no incident worse", async () => {
     await simulate(
       ["--incidents", "--seeds", "30"],

@@ -7,14 +7,14 @@ import { makeProgram } from "../../../src/cli/program.ts";
 import type { CallOptions } from "../../../src/client/connection/client.ts";
 import type { Answer, Ground } from "../../support/changes/ground.ts";
 import type { User } from "../../support/changes/steps.ts";
-import { aSession } from "../../support/fakes/session.ts";
+import { aSession, silence } from "../../support/fakes/session.ts";
 import { writeFiles } from "../../support/folders.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 import { SimLeader } from "../data/manager.ts";
 import { commandTime } from "../data/stand-ins/pause.ts";
 import { HostClock } from "../world/sim-clock.ts";
 import { Timeline } from "../world/sim-timeline.ts";
-import { builtCodes } from "./stand-ins/builder.ts";
+import { builtImages } from "./stand-ins/builder.ts";
 import { heads } from "./stand-ins/git.ts";
 import { startWorker } from "./worker.ts";
 
@@ -29,11 +29,15 @@ interface Playable {
 class HoldingLeader extends SimLeader {
   /** The next request for a release waits for this. */
   hold: (() => Promise<void>) | undefined;
+  /** Called with the service from which `service run` requests a task. */
+  onRun: ((service: string) => Promise<void>) | undefined;
 
   override async post<T>(path: string, options?: CallOptions): Promise<T> {
     const hold = path.includes("/releases") ? this.hold : undefined;
     if (hold) this.hold = undefined;
     await hold?.();
+    const [, service] = /^\/services\/(.+)\/run\b/.exec(path) ?? [];
+    if (service) await this.onRun?.(service);
     return await super.post(path, options);
   }
 }
@@ -57,7 +61,7 @@ export class SimGround implements Ground {
 
   constructor(folder: string) {
     this.#folder = folder;
-    builtCodes.clear();
+    builtImages.clear();
     // A command that has waited for long polls less often, which saves CPU time.
     commandTime.sleep = (ms) =>
       this.sleep(Math.max(ms, (this.clock.now() - this.#commandStartMs) / 3));
@@ -95,7 +99,12 @@ export class SimGround implements Ground {
     writeFiles(this.folderOf(user), this.#commits.at(-1) ?? {});
   }
 
-  async skep(user: User, line: string, meanwhile?: () => Promise<void>): Promise<Answer> {
+  async skep(
+    user: User,
+    line: string,
+    meanwhile?: () => Promise<void>,
+  ): Promise<Answer & { readonly warnings: readonly string[] }> {
+    const warnings: string[] = [];
     const lines: string[] = [];
     const print = (text: string) => void lines.push(text);
     this.#commandStartMs = this.clock.now();
@@ -105,13 +114,17 @@ export class SimGround implements Ground {
       interrupted: interrupt.signal,
       client: this.leader,
       print,
-      warn: print,
+      warn(text) {
+        warnings.push(text);
+        print(`WARNING: ${text}`);
+      },
       now: () => this.clock.now(),
     });
     const [words, outer = ""] = [["-H", this.leader.host, ...line.split(" ")], process.env["CI"]];
     process.env["CI"] = user === "ci" ? "true" : "";
     this.leader.hold = meanwhile;
     const program = await makeProgram(words, () => session);
+    silence(program);
     await program.parseAsync(words, { from: "user" }).catch((error: unknown) => {
       print(errorMessage(error));
       process.exitCode = 1;
@@ -119,7 +132,7 @@ export class SimGround implements Ground {
     timer.cancel();
     const exitCode = Number(process.exitCode ?? 0);
     [process.exitCode, process.env["CI"]] = [0, outer];
-    return { exitCode, output: lines.join("\n") };
+    return { exitCode, output: lines.join("\n"), warnings };
   }
 
   // Like Docker's client, it sends the spec back with empty objects.
@@ -149,7 +162,7 @@ export class SimGround implements Ground {
   }
 
   async codeOf(image: string): Promise<string | undefined> {
-    return builtCodes.get(image.replace(/.*@/, ""));
+    return builtImages.get(image.replace(/.*@/, ""))?.content["CODE"];
   }
 
   async sleep(ms: number): Promise<void> {

@@ -1,9 +1,12 @@
 import { register } from "node:module";
 import { parseArgs } from "node:util";
+import { must } from "../../../src/base/assert.ts";
 import { Play } from "../../support/changes/play.ts";
 import { drawScenario, type Shrinkable, shrink } from "../../support/changes/steps.ts";
 import { tempFolder } from "../../support/folders.ts";
 import { drawIncident } from "./incidents/scenario.ts";
+import { examples } from "./partial/examples.ts";
+import { drawPartialScenario } from "./partial/scenario.ts";
 
 // Runs seeds, and prints each failure with the commands of its shortest form.
 
@@ -11,31 +14,41 @@ Error.stackTraceLimit = 0;
 register("./stand-ins/hooks.js", import.meta.url);
 const { SimGround } = await import("./ground.ts");
 const { IncidentPlay } = await import("./incidents/play.ts");
+const { PartialPlay } = await import("./partial/play.ts");
 const { values } = parseArgs({
   options: {
     from: { type: "string", default: "1" },
     seeds: { type: "string", default: "1" },
     steps: { type: "string", default: "6" },
     incidents: { type: "boolean" },
+    partial: { type: "boolean" },
+    example: { type: "string" },
     story: { type: "boolean" },
     "no-shrink": { type: "boolean" },
   },
 });
 const [first, total, folder] = [Number(values.from), Number(values.seeds), tempFolder("changes")];
 const counts: Record<string, number> = {};
-let failed = 0;
-for (let seed = first; seed < first + total; seed += 1) {
-  const length = Number(values.steps);
-  const hasPassed = values.incidents
-    ? await runSeed(seed, drawIncident(seed, length), IncidentPlay)
-    : await runSeed(seed, drawScenario(seed, length), Play);
-  if (!hasPassed) failed += 1;
+const results: boolean[] = [];
+if (values.example) {
+  for (const name of values.example === "all" ? Object.keys(examples) : [values.example])
+    results.push(await runScenario(name, must(examples[name], `the example ${name}`), PartialPlay));
+} else {
+  for (let seed = first; seed < first + total; seed += 1) results.push(await runSeed(seed));
 }
-print(`${JSON.stringify(counts)}\n${total - failed} passed, ${failed} failed`);
+const failed = results.filter((hasPassed) => !hasPassed).length;
+print(`${JSON.stringify(counts)}\n${results.length - failed} passed, ${failed} failed`);
 process.exitCode = failed === 0 ? 0 : 1;
 
-async function runSeed<T extends Shrinkable>(
-  seed: number,
+function runSeed(seed: number): Promise<boolean> {
+  const [title, length] = [`seed ${seed}`, Number(values.steps)];
+  if (values.incidents) return runScenario(title, drawIncident(seed, length), IncidentPlay);
+  if (values.partial) return runScenario(title, drawPartialScenario(seed, length), PartialPlay);
+  return runScenario(title, drawScenario(seed, length), Play);
+}
+
+async function runScenario<T extends Shrinkable>(
+  title: string,
   scenario: T,
   Player: new (ground: InstanceType<typeof SimGround>, scenario: T) => Pick<Play, keyof Play>,
 ): Promise<boolean> {
@@ -50,7 +63,7 @@ async function runSeed<T extends Shrinkable>(
   for (const event of events) counts[event] = (counts[event] ?? 0) + 1;
   if (values.story) print(story);
   if (failure === undefined) return true;
-  print(`seed ${seed}: ${failure.replace(/\s+/g, " ").slice(0, 300)}`);
+  print(`${title}: ${failure.replace(/\s+/g, " ").slice(0, 300)}`);
   if (values["no-shrink"]) return false;
   const failsAlike = async (simpler: T) => kindOf((await run(simpler)).failure) === kindOf(failure);
   print((await run(await shrink(scenario, failsAlike))).story);
