@@ -44,7 +44,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   worker: belowWorker,
   builder: ["base", "api/syntax", "model", "image"],
   "builder/node-builder.ts": ["base", "model", "image", "runtime", "worker"],
-  "builder/run": ["base", "model", "image", "runtime", "local-networks", "worker"],
+  "builder/run": ["base", "api/syntax", "model", "image", "runtime", "local-networks", "worker"],
   "builder/bases": ["base", "model", "gen", "image", "manager", "worker", "platform"],
   "builder/buildkit": ["base", "model", "gen", "rpc/load-proto.ts", "rpc/status.ts"],
   rest: ["base", "api", "model", "gen"],

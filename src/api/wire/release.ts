@@ -53,6 +53,8 @@ export interface ReleaseRequestJson extends ReleaseOptionsJson {
   readonly IgnoreTraffic?: boolean;
   /** `Services` get new anonymous volumes. */
   readonly RenewVolumes?: boolean;
+  /** The full names of those `Services` that are deployed only as dependencies. They keep their anonymous volumes. */
+  readonly Dependencies?: readonly string[];
   /** From GET /distribution/{name}/json, for checks of images that no node has pulled yet. */
   readonly ImageVolumes?: readonly { readonly Image: string; readonly Paths: readonly string[] }[];
   /** As for --expires: "3d", "12h" or "never". */
@@ -118,6 +120,8 @@ export interface HandChangeJson {
 export interface ReleaseServiceJson {
   readonly Name: string;
   readonly Image: string;
+  /** A deploy of this stack has built the image. */
+  readonly IsBuilt?: boolean;
   /** A user who may only deploy has built the image. */
   readonly IsDeployersBuild?: boolean;
   /** "retry" runs a failed job or a paused update again. "record" gives a job its spec without running it. */

@@ -1,3 +1,5 @@
+import type { Redacted } from "../syntax/variables/redacted.ts";
+
 // The variables of stacks, which are not part of Docker's API. docs/reference/api.md lists the routes.
 
 /** Values by the names of variables. */
@@ -63,8 +65,38 @@ export interface StackValuesJson extends StoredJson {
   readonly Hidden: readonly string[];
 }
 
-/** What a release was made from. With it, a client reads the project again without its folder. */
-export interface InputsJson extends StoredJson {
+/** What a client needs to read a project again without its folder. */
+export interface ProjectInputsJson extends StoredJson {
+  /** What the files took from the client's environment. Values that only builds and secrets got are redacted. */
+  readonly Shell: Readonly<Record<string, string | Redacted>>;
+  readonly Folder: string;
+  readonly Profiles: readonly string[];
+  readonly Files: readonly InputFileJson[];
+}
+
+export interface ServiceInputsJson extends ProjectInputsJson {
+  /** Full names. */
+  readonly Services: readonly string[];
+}
+
+/** What the built images have got besides the project's files. */
+export interface BuildRecordsJson {
+  /** By variable: a short digest of each build secret that `skep env` has changed. */
+  readonly SecretVersions: ValuesJson;
+  readonly Services: readonly {
+    readonly Name: string;
+    /** The names that `--build-arg` has set. */
+    readonly Arguments: readonly string[];
+    /** The stored variables that its image lacks, because of `--no-build`. */
+    readonly Pending: readonly string[];
+  }[];
+}
+
+/** What a release was made from. */
+export interface InputsJson extends ProjectInputsJson {
+  /** The inputs of the services that later deploys have left out, newest first. For a deploy, the leader fills this in. */
+  readonly Earlier?: readonly ServiceInputsJson[] | undefined;
+  readonly Builds?: BuildRecordsJson | undefined;
   /** When the release has succeeded, these variables are stored as `Stored` has them, or are removed. */
   readonly Changed: readonly string[];
   /** When the release has succeeded, these are stored. */
@@ -75,12 +107,7 @@ export interface InputsJson extends StoredJson {
   readonly BasedOn: number;
   /** The variables whose values are no secret, because the compose files spell them out. */
   readonly PublicNames: readonly string[];
-  /** What the files took from the client's environment. */
-  readonly Shell: ValuesJson;
-  readonly Folder: string;
   readonly FolderInRepository: string;
-  readonly Profiles: readonly string[];
-  readonly Files: readonly InputFileJson[];
 }
 
 export interface InputFileJson {

@@ -1,5 +1,6 @@
 import { chmod, mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { secretsVersionArgument } from "../../api/syntax/variables/build-secrets.ts";
 import { removeFolder } from "../../image/folders.ts";
 import type { StepResult } from "../../image/step-cache.ts";
 import { type FileAction, isLinked, stepKey } from "../cache/step-keys.ts";
@@ -61,11 +62,15 @@ export async function makeStep(
   );
 }
 
-// A deploy's stack keeps its secrets apart, so a token may change with each build. Other builds differ only in the values.
+// A deploy's cache is private to its stack, and its token may change with each CI job. So its key has only the version of
+// the stored secrets. Other builds can be told apart only by the values.
 async function secretsInKey(action: FileAction, { request, inputs }: BuildDeps): Promise<string[]> {
+  const mounts =
+    action.kind === "run" ? action.mounts.filter((mount) => mount.type === "secret") : [];
+  const version = request.buildArgs[secretsVersionArgument];
+  if (request.deploy) return version && mounts.length > 0 ? [version] : [];
   const values: string[] = [];
-  for (const mount of action.kind === "run" && !request.deploy ? action.mounts : []) {
-    if (mount.type !== "secret") continue;
+  for (const mount of mounts) {
     const value = await inputs.secret(mount.id);
     values.push(value === undefined ? "-" : Buffer.from(value).toString("base64"));
   }

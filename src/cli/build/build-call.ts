@@ -29,14 +29,9 @@ const secretBytesMax = 500 * 1024;
 /** The query of POST /build. Throws INVALID_ARGUMENT. */
 export function buildQuery(options: BuildOptions): URLSearchParams {
   const { tag = [], buildArg = [], label = [], addHost = [], memory = "0" } = options;
-  // An argument without a value takes that of the environment.
-  const args = buildArg.flatMap((text) => {
-    if (text.includes("=")) return text;
-    return process.env[text] === undefined ? [] : `${text}=${process.env[text]}`;
-  });
   const query = new URLSearchParams({
     dockerfile: sentDockerfile,
-    buildargs: JSON.stringify(parseLabels("--build-arg", args)),
+    buildargs: JSON.stringify(parseBuildArgs(buildArg)),
     labels: JSON.stringify(parseLabels("--label", label)),
     target: options.target ?? "",
     platform: options.platform ?? "",
@@ -91,4 +86,13 @@ async function readSecret(text: string): Promise<[id: string, content: Buffer]> 
   const value = process.env[fields.get("env") ?? id];
   if (value !== undefined) return [id, Buffer.from(value)];
   throw invalid("--secret", text, "given with src=FILE, or with a variable that is set");
+}
+
+/** An argument without a value takes that of the environment. */
+export function parseBuildArgs(texts: readonly string[]): Record<string, string> {
+  const assignments = texts.flatMap((text) => {
+    if (text.includes("=")) return text;
+    return process.env[text] === undefined ? [] : `${text}=${process.env[text]}`;
+  });
+  return parseLabels("--build-arg", assignments);
 }

@@ -44,6 +44,9 @@ export function withBuildFlags(command: Command): Command {
       "give a preview this file or folder, although it is not in git",
       collect,
     )
+    .option("--build", "build the images whose inputs have changed (the default)")
+    .option("--no-build", "keep the images that the stack has built before")
+    .option("--build-arg <name=value>", "set an ARG of the Dockerfiles for this deploy", collect)
     .option("--no-cache", "run all steps of the builds again")
     .option("--pull", "pull base images even if the node has them");
 }

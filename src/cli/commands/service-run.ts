@@ -18,6 +18,7 @@ import { withImageFlags } from "./deploy.ts";
 interface RunOptions extends ExecOptions, ProjectFlags {
   entrypoint?: string;
   deps: boolean;
+  build?: boolean;
   resolveImage: string;
   withRegistryAuth?: boolean;
 }
@@ -30,6 +31,7 @@ export function addServiceRun(service: Command, open: OpenSession): void {
     )
     .argument("<service>", "the service, or a slot such as db.2 for its volumes")
     .argument("[command...]", "follows the image's entrypoint (default: the service's command)")
+    .option("--build", "build and run the service as the project has it now, without deploying it")
     .option("--entrypoint <command>", 'replace the entrypoint; "" runs the command by itself')
     .option("-e, --env <variable>", "set an environment variable, NAME=value", collect)
     .option("-i, --interactive", "connect standard input (the default)")

@@ -34,6 +34,11 @@ export async function readRights({ client }: Session): Promise<readonly string[]
   );
 }
 
+export async function mayDeploy(session: Session, stack: string): Promise<boolean> {
+  const rights = await readRights(session);
+  return rights.includes("admin") || covers(rights, `deploy=${stack}`);
+}
+
 /**
  * Throws with all missing rights before anything is built. Resolves with the running images that the deploy may keep
  * without a build. A dry run of the builds finds these, so only a deploy that builds spends time on the question.

@@ -23,9 +23,6 @@ import type { Session } from "../session.ts";
 import { OutputLines } from "./output-lines.ts";
 
 export interface BuildFlags {
-  /** False runs all steps again. */
-  readonly cache?: boolean;
-  readonly pull?: boolean;
   readonly quiet?: boolean;
   readonly dryRun?: boolean;
   /** A dry run also finds the running images that deployers have built. */
@@ -48,8 +45,9 @@ export async function buildImages(
   flags: BuildFlags,
   { parallelMax = 0, whole = written, files, kept }: BuildOptions = {},
 ): Promise<BuiltStack> {
-  const builds = planBuilds(stack, written, whole);
-  const bases = await basesOf(stack, builds);
+  const baseImages = await readBaseImages(whole);
+  const builds = planBuilds(stack, written, whole, baseImages);
+  const bases = basesOf(stack, builds, baseImages);
   const results = new Map<PlannedBuild | undefined, BuiltImage | undefined>();
   const failed = new AbortController();
   const interrupted = AbortSignal.any([session.interrupted, failed.signal]);
@@ -95,21 +93,32 @@ export async function buildImages(
   return { model, images };
 }
 
+/** By service, the images that its build takes files from. */
+async function readBaseImages({ services }: StackModel): Promise<Map<string, string[]>> {
+  const images = new Map<string, string[]>();
+  for (const { name, build: settings } of services) {
+    if (settings === undefined) continue;
+    // The build itself reports a missing Dockerfile.
+    const text = await dockerfileOf({ settings }).then(String, () => "");
+    const { args, additional_contexts: contexts = {} } = settings;
+    images.set(name, [
+      ...baseNames(text, args).filter((image) => !Object.hasOwn(contexts, image)),
+      ...Object.values(contexts).flatMap((value) => value.split(imageContextPrefix)[1] ?? []),
+    ]);
+  }
+  return images;
+}
+
 /** For each build, those that make its base images. */
-async function basesOf(
+function basesOf(
   stack: string,
   builds: readonly PlannedBuild[],
-): Promise<Map<PlannedBuild, PlannedBuild[]>> {
+  baseImages: ReadonlyMap<string, readonly string[]>,
+): Map<PlannedBuild, PlannedBuild[]> {
   const bases = new Map<PlannedBuild, PlannedBuild[]>();
   for (const planned of builds) {
-    // The build itself reports a missing Dockerfile.
-    const text = await dockerfileOf(planned).then(String, () => "");
-    const { args, additional_contexts: contexts = {} } = planned.settings;
-    const values = Object.values(contexts);
-    const names = [
-      ...baseNames(text, args).filter((name) => !Object.hasOwn(contexts, name)),
-      ...values.flatMap((value) => value.split(imageContextPrefix)[1] ?? []),
-    ];
+    const names = planned.services.flatMap((service) => baseImages.get(service) ?? []);
+    const values = Object.values(planned.settings.additional_contexts ?? {});
     const services = values.flatMap((value) => baseServiceOf(stack, value) ?? []);
     bases.set(
       planned,
@@ -208,8 +217,8 @@ export function buildQueryOf(
     platform: settings.platforms?.[0] ?? "",
     networkmode: settings.network ?? "",
     shmsize: String(settings.shm_size ?? 0),
-    nocache: String(flags.cache === false || settings.no_cache === true),
-    pull: String(flags.pull === true || settings.pull === true),
+    nocache: String(settings.no_cache === true),
+    pull: String(settings.pull === true),
   });
   for (const name of new Set([...images, ...(settings.tags ?? [])])) query.append("t", name);
   for (const host of settings.extra_hosts ?? [])

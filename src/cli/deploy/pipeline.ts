@@ -1,18 +1,28 @@
-import { relative } from "node:path";
+import { existsSync } from "node:fs";
+import { relative, resolve } from "node:path";
 import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
-import type { ReleaseCreatedJson } from "../../api/wire/release.ts";
+import type { ReleaseCreatedJson, ReleaseRequestJson } from "../../api/wire/release.ts";
 import { normalizeArchitecture } from "../../base/architectures.ts";
 import { inGoUnits } from "../../base/duration.ts";
 import { requireFeature } from "../../client/connection/daemon-features.ts";
 import { pruneOf } from "../../project/load/locate-project.ts";
+import { scopedName } from "../../project/names.ts";
+import type { BuildOverrides } from "../../project/plan/build-flags.ts";
+import { withBuildOverrides, withoutBuilds } from "../../project/plan/build-flags.ts";
 import { checkSameProject } from "../../project/plan/check-project.ts";
-import { chooseServices } from "../../project/plan/choose-services.ts";
+import { chooseServices, targetServices } from "../../project/plan/choose-services.ts";
 import { heldImageLines, withRequestedUpgrades } from "../../project/plan/database-images.ts";
 import { movedTagLines, neverPulledLines, withPullPeriods } from "../../project/plan/moved-tags.ts";
 import { releaseContent } from "../../project/plan/release-request.ts";
 import type { BuiltStack, ResolveImage } from "../../project/plan/resolve-images.ts";
 import { type BuiltImage, resolveChoices } from "../../project/plan/resolve-images.ts";
 import { parseChoice } from "../../project/values/values.ts";
+import { buildRecords } from "../../project/variables/recorded/build-records.ts";
+import {
+  changedComposeFiles,
+  changedVariableSources,
+  droppedBuildArguments,
+} from "../../project/variables/recorded/changed-sources.ts";
 import { BuildFiles } from "../checkout/build-files.ts";
 import { envFindings } from "../checkout/env-findings.ts";
 import { openTurn } from "../checkout/open-checkout.ts";
@@ -26,7 +36,7 @@ import { openProject, type Project, type ProjectFlags } from "../project/open-pr
 import { readUp, type UpFlags } from "../project/read-up.ts";
 import type { Session } from "../session.ts";
 import { checkExpiry, checkLifetime, expiryText } from "../stacks/expiries.ts";
-import { checkNoneUnderWay, listReleases } from "../stacks/release-calls.ts";
+import { checkNoneUnderWay, createRelease, listReleases } from "../stacks/release-calls.ts";
 import { servicesOf } from "../stacks/stack-state.ts";
 import { checkEncrypted } from "../swarm/swarm-networks.ts";
 import { type Applicant, authorise, explainRefusal, readRights } from "./authorise.ts";
@@ -35,14 +45,23 @@ import type { DiffSession } from "./diff-json.ts";
 import { printCluster } from "./first-deploy.ts";
 import { previewModel } from "./preview-model.ts";
 import { endReadingAhead, readAhead } from "./read-ahead.ts";
+import type { TargetFlags } from "./service-flags.ts";
+import { buildOutcomeOf, buildOverridesOf, renewalOf } from "./service-flags.ts";
 import { carryOut, type ReleaseFlags, replanning, submit, timeoutOf } from "./submit.ts";
 
-export interface DeployFlags extends GuardFlags, ReleaseFlags, BuildFlags, ProjectFlags, UpFlags {
+export interface DeployFlags
+  extends GuardFlags,
+    ReleaseFlags,
+    BuildFlags,
+    TargetFlags,
+    ProjectFlags,
+    UpFlags {
   readonly composeFile?: readonly string[];
   readonly expires?: string;
   readonly resolveImage: string;
   readonly ignoreTraffic?: boolean;
-  readonly renewAnonVolumes?: boolean;
+  /** False for `--no-build`. */
+  readonly build?: boolean;
   readonly withRegistryAuth?: boolean;
 }
 
@@ -53,6 +72,7 @@ interface Deploy extends Applicant {
   readonly project: Project;
   readonly named: readonly string[];
   readonly resolveImage: ResolveImage;
+  readonly overrides: BuildOverrides;
 }
 
 type Read = Awaited<ReturnType<typeof read>>;
@@ -64,23 +84,44 @@ export async function deploy(
   named: readonly string[] = [],
 ): Promise<void> {
   session.setUnfinished?.("nothing was deployed");
+  const run = await openDeploy(session, flags, named);
+  await replanning(session, run.project.stack, () => runSteps(run)).catch((error: unknown) =>
+    explainRefusal(run, run.project, named, error),
+  );
+}
+
+/** Resolves with the leader's dry run of a deploy, and prints nothing. */
+export async function tryDeploy(
+  session: Session,
+  flags: DeployFlags,
+  named: readonly string[],
+): Promise<ReleaseCreatedJson> {
+  const silent = { ...session, print() {}, warn() {} };
+  const run = await openDeploy(silent, { ...flags, dryRun: true, yes: true, quiet: true }, named);
+  const inputs = await read(run);
+  const { request } = await planRelease(run, inputs, await provideImages(run, inputs));
+  return await createRelease(silent, run.project.stack, request, { isDryRun: true });
+}
+
+async function openDeploy(
+  session: DiffSession,
+  flags: DeployFlags,
+  named: readonly string[],
+): Promise<Deploy> {
   checkLifetime(flags.expires);
   timeoutOf(flags);
   const resolveImage = parseChoice("--resolve-image", flags.resolveImage, resolveChoices);
+  const overrides = buildOverridesOf(flags);
   const project = await openProject(projectFlagsOf(flags));
-  const run = { session, flags, project, named, resolveImage, rights: readRights(session) };
-  await replanning(session, project.stack, () => runSteps(run)).catch((error: unknown) =>
-    explainRefusal(run, project, named, error),
-  );
+  return { session, flags, project, named, resolveImage, overrides, rights: readRights(session) };
 }
 
 async function runSteps(run: Deploy): Promise<void> {
   const { session, flags } = run;
   const { stack } = run.project;
   const inputs = await read(run);
-  const { running, chosen, buildOptions, turn } = inputs;
-  const kept = await authorise(run, running, chosen.model, buildOptions);
-  const built = await buildImages(session, stack, chosen.model, flags, { ...buildOptions, kept });
+  const { turn } = inputs;
+  const built = await provideImages(run, inputs);
   const planned = await planRelease(run, inputs, built);
   const guard = undoGuard(turn, built.model, flags);
   const { mountsMissingVolume } = planned.plan;
@@ -92,7 +133,7 @@ async function runSteps(run: Deploy): Promise<void> {
 }
 
 // Reads the checkout, and what the cluster has of the stack.
-async function read({ session, flags, project, named }: Deploy) {
+async function read({ session, flags, project, named, overrides }: Deploy) {
   const { stack, folder, unreadOverride } = project;
   if (flags.expires) await checkExpiry(session, stack, flags.expires);
   if (flags.renewAnonVolumes)
@@ -130,26 +171,72 @@ async function read({ session, flags, project, named }: Deploy) {
     noteSecondStack(session, project, turn, flags),
   ]);
   const Prune = pruneOf(flags, reading.setting);
-  const chosen = chooseServices(running, placed, named, {
+  const targets = targetServices(stack, placed, named);
+  const whole = withBuildOverrides(stack, placed, targets, overrides);
+  const chosen = chooseServices(running, whole, named, {
     isPruning: Prune === "all",
     withDependencies: flags.deps ?? true,
   });
+  const dependencies = chosen.model.services
+    .filter(({ name }) => !targets.some((target) => target.name === name))
+    .map(({ name }) => scopedName(stack, name));
   return {
     reading,
+    targets,
+    renewal: renewalOf(flags, dependencies, reading),
     running,
     turn,
     chosen,
     commit,
     Prune,
-    buildOptions: { parallelMax, whole: placed, files },
+    buildOptions: { parallelMax, whole, files },
   };
 }
 
-async function planRelease(
-  { session, flags, project: { stack, folder, sources }, named, resolveImage }: Deploy,
-  { reading, turn, chosen, commit, Prune, buildOptions: { files } }: Read,
+async function provideImages(
+  run: Deploy,
+  { running, chosen, buildOptions }: Read,
+): Promise<BuiltStack> {
+  const { session, flags } = run;
+  if (flags.build === false) {
+    const { adminWarnings, ...built } = withoutBuilds(running, chosen.model, buildOptions.whole);
+    if ((await run.rights).includes("admin")) for (const text of adminWarnings) session.warn(text);
+    return built;
+  }
+  const kept = await authorise(run, running, chosen.model, buildOptions);
+  return await buildImages(session, running.stack, chosen.model, flags, { ...buildOptions, kept });
+}
+
+// Returns what the release records of its sources, and gives the guard what differs from the last deploy.
+function recordSources(
+  { flags, overrides, project: { stack, folder, sources } }: Deploy,
+  { reading: { redeploy, inputs, secretVersions }, turn, targets }: Read,
   built: BuiltStack,
-) {
+): Pick<ReleaseRequestJson, "Files" | "Inputs"> {
+  const Files = sources.map(({ file }) => (file === "-" ? file : relative(folder, file)));
+  const exists = (path: string) => existsSync(resolve(folder, path));
+  const last = turn.releases.find(
+    (release) => release.State === "deployed" && release.Files.length > 0,
+  );
+  const builds = {
+    ...buildOutcomeOf(stack, built, targets, { ...overrides, isSkipped: flags.build === false }),
+    secretVersions,
+  };
+  turn.findings.push(
+    ...changedComposeFiles(last, { Files, Place: turn.place }, exists),
+    ...changedVariableSources(redeploy, [...builds.built.keys(), ...builds.unbuilt], exists),
+    ...droppedBuildArguments(redeploy, builds),
+  );
+  return {
+    Files,
+    ...(inputs && { Inputs: { ...inputs, Builds: buildRecords(redeploy, builds) } }),
+  };
+}
+
+async function planRelease(run: Deploy, inputs: Read, built: BuiltStack) {
+  const { session, flags, named, resolveImage } = run;
+  const { reading, turn, chosen, commit, Prune, renewal } = inputs;
+  const [{ stack }, { files }] = [run.project, inputs.buildOptions];
   const model = withRequestedUpgrades(stack, files.addTo(built.model), named);
   const due = withPullPeriods(stack, model, turn.releases, {
     nowMs: session.now(),
@@ -173,15 +260,14 @@ async function planRelease(
   const request = {
     ...releaseContent(stack, plan, built, logins),
     GitCommit: await commit,
-    Files: sources.map(({ file }) => (file === "-" ? file : relative(folder, file))),
+    ...recordSources(run, inputs, built),
     Place: await recordTurn(turn, due.pulledAt),
     Prune,
-    ...(reading.inputs && { Inputs: reading.inputs }),
     Untouched: [...reading.untouched, ...chosen.untouched],
     Revision: reading.revision,
     ...(flags.expires && { Expires: inGoUnits(flags.expires) }),
     ...(flags.ignoreTraffic && { IgnoreTraffic: true }),
-    ...(flags.renewAnonVolumes && { RenewVolumes: true }),
+    ...renewal,
   };
   return { plan, request, seen };
 }

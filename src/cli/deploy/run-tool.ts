@@ -1,11 +1,12 @@
 import { randomBytes } from "node:crypto";
 import { fittedKey } from "../../api/syntax/fitted-key.ts";
 import { must } from "../../base/assert.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { toolModel } from "../../project/meaning/tool-model.ts";
-import { scopedName } from "../../project/names.ts";
+import { scopedName, serviceNameOf } from "../../project/names.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
-import { withImageNames } from "../../project/plan/plan-builds.ts";
+import { compareSpecs } from "../../project/plan/compare-specs.ts";
 import type { StackPlan } from "../../project/plan/plan-stack.ts";
 import { BuildFiles } from "../checkout/build-files.ts";
 import { openTurn } from "../checkout/open-checkout.ts";
@@ -19,23 +20,41 @@ import { deployStack } from "../rollout/deploy-stack.ts";
 import { problemText, type Session } from "../session.ts";
 import { listReleases } from "../stacks/release-calls.ts";
 import { readState, servicesOf } from "../stacks/stack-state.ts";
+import { mayDeploy } from "./authorise.ts";
 import { buildImages } from "./build-images.ts";
+import { tryDeploy } from "./pipeline.ts";
 import { previewModel } from "./preview-model.ts";
+import { defaultTimeout } from "./submit.ts";
+
+/** The command does not wait longer for the comparison of a service with the project. */
+const comparisonMs = 10_000;
+
+interface ToolFlags extends ProjectFlags {
+  readonly withRegistryAuth?: boolean;
+  readonly build?: boolean;
+}
 
 /**
- * Calls `run` with the name of a service. If `name` is a *tool*, a service of the project that is not deployed, the cluster
- * has a service without tasks for it meanwhile. That makes no release, so no rollback meets it. `deploy` first gets the
- * services that the tool depends on and the cluster lacks.
+ * Calls `run` with the name of a service. A *tool* is a service of the project that is not deployed, or any with `--build`.
+ * For it, the cluster has a service without tasks meanwhile. That makes no release, so no rollback meets it. `deploy`
+ * first gets the services that the tool depends on and the cluster lacks.
  */
 export async function withTool<T>(
   session: Session,
   name: string,
-  flags: ProjectFlags & { readonly withRegistryAuth?: boolean },
+  flags: ToolFlags,
   run: (service: string) => Promise<T>,
   deploy?: (services: readonly string[]) => Promise<void>,
 ): Promise<T> {
   const tool = await findTool(session, name, flags);
   if (tool === undefined) return await run(name);
+  if (tool.isDeployed && !flags.build) {
+    if (await isOutdated(session, tool.project.stack, tool.key, flags))
+      session.warn(
+        `${name} runs as it was deployed, which differs from this folder; to run what the folder has, add --build before the service's name`,
+      );
+    return await run(name);
+  }
   const missing = deploy ? await missingDependencies(session, tool.project, tool.key) : [];
   if (missing.length > 0) await deploy?.(missing);
   // Standard output belongs to the command.
@@ -64,20 +83,50 @@ export async function withTool<T>(
   }
 }
 
-async function findTool({ client }: Session, name: string, flags: ProjectFlags) {
-  const lacks = (service: string) =>
+async function findTool({ client }: Session, name: string, flags: ToolFlags) {
+  const exists = (service: string) =>
     client.services.inspect(service).then(
-      () => false,
-      (error) => hasStatus(error, 404),
+      () => true,
+      (error) => !hasStatus(error, 404),
     );
   // Outside a project, the daemon's error about the name is the right one.
-  const project = (await lacks(name)) ? await openProject(flags).catch(() => undefined) : undefined;
+  const project = await (flags.build
+    ? openProject(flags)
+    : openProject(flags).catch(() => undefined));
   if (project === undefined) return undefined;
-  const fullName = (key: string) => scopedName(project.stack, fittedKey(project.stack, key));
+  const fullName = (key: string) => serviceNameOf(project.stack, key);
   const { up } = parseFiles(project, "up").model;
   const keys = [...(up?.inactive.keys() ?? []), ...(up?.services.keys() ?? [])];
-  const key = keys.find((one) => one === name || fullName(one) === name);
-  return key !== undefined && (await lacks(fullName(key))) ? { project, key } : undefined;
+  const key = keys.find((candidate) => candidate === name || fullName(candidate) === name);
+  // A service outside the stack may have the short name.
+  if (key !== undefined && (name !== key || flags.build || !(await exists(name))))
+    return { project, key, isDeployed: await exists(fullName(key)) };
+  if (!flags.build) return undefined;
+  throw invalidArgument(
+    `--build needs a service of the project, not ${name}; the project has ${keys.sort().join(", ")}`,
+  );
+}
+
+// Whether a deploy would change the service's containers. The command must run even if that cannot be found out.
+async function isOutdated(
+  session: Session,
+  stack: string,
+  key: string,
+  flags: ToolFlags,
+): Promise<boolean> {
+  if (!(await mayDeploy(session, stack))) return false;
+  const interrupted = AbortSignal.any([session.interrupted, AbortSignal.timeout(comparisonMs)]);
+  const options = { ...flags, deps: false, resolveImage: "never", waitTimeout: defaultTimeout };
+  const planned = await tryDeploy({ ...session, interrupted }, options, [key]).catch(
+    () => undefined,
+  );
+  session.client.recentAnswers = undefined;
+  const { Spec, PreviousSpec } =
+    planned?.Release.Services.find(({ Name }) => Name === serviceNameOf(stack, key)) ?? {};
+  if (!Spec || !PreviousSpec) return false;
+  return compareSpecs(PreviousSpec, Spec, () => undefined).some(({ field }) =>
+    field.startsWith("TaskTemplate.ContainerSpec."),
+  );
 }
 
 async function missingDependencies(session: Session, project: Project, key: string) {
@@ -98,7 +147,6 @@ async function planTool(session: Session, project: Project, key: string): Promis
   const model = preview.kind ? await previewModel(stack, written) : written;
   const state = await readState(session, stack);
   const isTool = ({ name }: { readonly name: string }) => name === fittedKey(stack, key);
-  const { fields } = must(model.services.find(isTool), "the tool");
   const turn = openTurn(
     project.folder,
     await placeOf(project.folder),
@@ -107,9 +155,7 @@ async function planTool(session: Session, project: Project, key: string): Promis
   );
   // Other services decide with the tool what a folder becomes, and one of them may build its image.
   const placed = await placeFolders(session, stack, model, { quiet: true, turn });
-  const services = withImageNames(stack, placed).services.filter(
-    (one) => isTool(one) || one.fields.image === fields.image,
-  );
+  const services = placed.services.filter(isTool);
   const built = await buildImages(
     session,
     stack,

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { checkEnvTexts, checkVariables } from "../../api/syntax/variables/limits.ts";
-import type { StackValuesJson, VariableChangeJson } from "../../api/wire/variables.ts";
+import type { ReleaseJson } from "../../api/wire/release.ts";
+import type { InputsJson, StackValuesJson, VariableChangeJson } from "../../api/wire/variables.ts";
 import { clientName } from "../../client/connection/client-name.ts";
 import { differingNames, noInputs, settledInputs } from "../../project/variables/changed-inputs.ts";
 import {
@@ -9,6 +10,7 @@ import {
   editedInputs,
   editOf,
 } from "../../project/variables/edit-stored.ts";
+import { releasedServices } from "../../project/variables/recorded/input-groups.ts";
 import { secretValues, storedEntries } from "../../project/variables/stored-files.ts";
 import type { DiffSession } from "../deploy/diff-json.ts";
 import { carryOut, changesExitCode, type ReleaseFlags, submit } from "../deploy/submit.ts";
@@ -26,6 +28,7 @@ export interface ChangeFlags extends ReleaseFlags {
 export interface Target {
   readonly stack: string;
   readonly values: StackValuesJson;
+  readonly releases: readonly ReleaseJson[];
 }
 
 /** Changes the variables of a stack by a release, or else stores them and says why no service changes. */
@@ -36,7 +39,7 @@ export async function applyChange(
   flags: ChangeFlags,
 ): Promise<void> {
   const { stack, values } = target;
-  const { from, to, next, change, isNew } = planEdit(target, command);
+  const { from, to, edit, next, change, isNew } = planEdit(target, command);
   const texts = [
     stack,
     ...from.Files.flatMap(({ Kind, Text }) => (Kind === "compose" ? Text : [])),
@@ -45,7 +48,12 @@ export async function applyChange(
   const services = await listStanding(session, stack);
   const plan =
     flags.deploy && services.length > 0
-      ? await planValues(session, stack, { from, to }, services)
+      ? await planValues(
+          session,
+          stack,
+          { from, edit },
+          releasedServices(target.releases, services),
+        )
       : undefined;
   const notes = () => {
     for (const text of editNotes(command, next, to.Files)) session.warn(text);
@@ -54,14 +62,14 @@ export async function applyChange(
     command.kind === "unset" && !isNew && differingNames(from, to).length === 0
       ? `Stack ${stack} has ${command.names.join(", ")} unset already.`
       : doneText(stack, command, flags.dryRun ?? false);
-  if (plan === undefined || "obstacle" in plan) {
-    checkStorable(command, values, plan?.obstacle);
+  if (plan === undefined || "blocker" in plan) {
+    checkStorable(command, values, plan?.blocker);
     if (!flags.dryRun)
       await session.client.variables.change(stack, { ...change, Client: clientName() });
     session.print(`${done} The next \`skep deploy\` applies that.`);
     if (plan)
       session.warn(
-        `no release ${flags.dryRun ? "would be" : "was"} made, because ${plan.obstacle}; run \`skep deploy\` in the project's folder`,
+        `no release ${flags.dryRun ? "would be" : "was"} made, because ${plan.blocker}; run \`skep deploy\` in the project's folder`,
       );
     notes();
     session.printJson?.([]);
@@ -74,7 +82,7 @@ export async function applyChange(
     const Changed = [...new Set([...to.Changed, ...Object.keys(change.Set), ...change.Unset])];
     const request = {
       ...plan.content,
-      Inputs: { ...to, Changed, NextImports: change.Imports },
+      Inputs: { ...plan.inputs, Changed, NextImports: change.Imports },
       Untouched: untouched,
       Prune: "none" as const,
       Revision: values.Revision,
@@ -100,20 +108,23 @@ export async function applyChange(
 function planEdit({ stack, values }: Target, command: EnvCommand) {
   const { Stored, Imports, Inputs: from = noInputs, Release, Revision } = values;
   const edit = editOf(command, values, from.Files);
-  const [next, inputs] = [edited(values, edit), editedInputs(from, edit)];
+  const next = edited(values, edit);
   checkVariables(Object.fromEntries(storedEntries(next)));
   checkEnvTexts(next.Imports?.Files.map(({ Path, Text }) => Path + Text) ?? []);
   const asked = [...edit.names.keys()];
-  // An import asks only for the values that it changes, so the others may stay as somebody has set them by hand.
-  const Changed =
-    command.kind === "import"
-      ? differingNames(from, inputs).filter((name) => asked.includes(name))
-      : asked;
-  const to = {
-    ...settledInputs(stack, inputs, Changed),
-    Imports: Imports && inputs.Imports,
-    Changed,
-    BasedOn: Release,
+  const editInputs = (recorded: InputsJson): InputsJson => {
+    const inputs = editedInputs(recorded, edit);
+    // An import asks only for the values that it changes, so the others may stay as somebody has set them by hand.
+    const Changed =
+      command.kind === "import"
+        ? differingNames(recorded, inputs).filter((name) => asked.includes(name))
+        : asked;
+    return {
+      ...settledInputs(stack, inputs, Changed),
+      Imports: Imports && inputs.Imports,
+      Changed,
+      BasedOn: Release,
+    };
   };
   const change: VariableChangeJson = {
     Set: Object.fromEntries(
@@ -124,5 +135,5 @@ function planEdit({ stack, values }: Target, command: EnvCommand) {
     Revision,
   };
   const isNew = !isDeepStrictEqual([Stored, Imports], [next.Stored, change.Imports]);
-  return { from, to, next, change, isNew };
+  return { from, to: editInputs(from), edit: editInputs, next, change, isNew };
 }

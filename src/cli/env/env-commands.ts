@@ -3,7 +3,6 @@ import { invalidArgument } from "../../base/errors.ts";
 import { byText } from "../../base/lists.ts";
 import { stackLabel } from "../../project/names.ts";
 import { someOf } from "../../project/undoing/finding.ts";
-import { invalid } from "../../project/values/values.ts";
 import { noInputs } from "../../project/variables/changed-inputs.ts";
 import type { EnvCommand } from "../../project/variables/edit-stored.ts";
 import { isEnvFile, valuesIn } from "../../project/variables/env-texts.ts";
@@ -11,19 +10,13 @@ import { storedNames } from "../../project/variables/stored-files.ts";
 import { diffSession } from "../deploy/diff-json.ts";
 import { replanning, timeoutOf, withReleaseFlags } from "../deploy/submit.ts";
 import { confirm } from "../input/confirm.ts";
-import { formatAge, parseTime } from "../output/units.ts";
 import { type ProjectFlags, projectStack, withProjectFlags } from "../project/open-project.ts";
-import {
-  collect,
-  type ListingFlags,
-  type OpenSession,
-  printList,
-  type Session,
-} from "../session.ts";
-import { type Column, checkFormat, formatHelp } from "../text/list.ts";
+import { collect, type ListingFlags, type OpenSession, type Session } from "../session.ts";
+import { formatHelp } from "../text/list.ts";
 import { applyChange, type ChangeFlags, type Target } from "./apply-change.ts";
 import { valuesOfWords } from "./given-values.ts";
 import { type ImportFlags, readGivenFile } from "./import-file.ts";
+import { listVariables } from "./list-variables.ts";
 import { explainOldSwarm } from "./older-versions/refusals.ts";
 
 type Flags = ChangeFlags & ProjectFlags;
@@ -32,14 +25,6 @@ interface UnsetFlags {
   readonly all?: boolean;
   readonly fromFiles?: boolean;
 }
-
-const columns: readonly Column[] = [
-  ["NAME", "Name"],
-  ["UPDATED", "Updated"],
-  ["BY", "User"],
-  ["FILES", "Files"],
-  ["UPDATED AT", "UpdatedAt", "hidden"],
-];
 
 /** Adds `skep env …` */
 export function addEnvCommands(program: Command, open: OpenSession): void {
@@ -78,11 +63,13 @@ export function addEnvCommands(program: Command, open: OpenSession): void {
     );
   withProjectFlags(env.command("ls"))
     .alias("list")
-    .description("List the names of the stored variables")
+    .description("List the stored variables, and the services that do not run them yet")
     .option("--filter <filter>", "filter by the start of the name, such as name=DB_", collect)
     .option("--format <format>", formatHelp)
     .option("-q, --quiet", "print only names")
-    .action((flags: ListingFlags & ProjectFlags) => list(open(), flags));
+    .action((flags: ListingFlags & ProjectFlags) =>
+      listVariables(open(), () => stackOf(flags), flags),
+    );
 }
 
 function withChangeFlags(command: Command): Command {
@@ -135,7 +122,7 @@ function unsetCommand(
   const { Inputs = noInputs, Imports } = values;
   const known = [
     // After a rollback, the services may have a variable that is no longer stored.
-    ...[values, Inputs].flatMap(storedNames),
+    ...[values, Inputs, ...(Inputs.Earlier ?? [])].flatMap(storedNames),
     ...Object.keys(Imports?.Marks ?? {}),
     ...Inputs.Files.filter(isEnvFile).flatMap(({ Text }) => [...valuesIn(Text).keys()]),
   ];
@@ -145,36 +132,18 @@ function unsetCommand(
   return { kind: "unset", names: [...new Set(names)], fromFiles };
 }
 
-async function list(session: Session, flags: ListingFlags & ProjectFlags): Promise<void> {
-  checkFormat(flags.format);
-  const starts = (flags.filter ?? ["name="]).map((text) => {
-    if (!text.startsWith("name=")) throw invalid("--filter", text, "key=value with the key name");
-    return text.slice("name=".length);
-  });
-  const variables = await session.client.variables
-    .list(await stackOf(flags))
-    .catch(explainOldSwarm);
-  const rows = variables
-    .filter(({ Name }) => starts.some((start) => Name.startsWith(start)))
-    .map(({ Name, UpdatedAt, User, Files = [] }) => [
-      Name,
-      formatAge(session.now() - parseTime(UpdatedAt)),
-      User,
-      Files.join(", "),
-      UpdatedAt,
-    ]);
-  printList(session, columns, rows, flags);
-}
-
 async function targetOf(session: Session, stack: string): Promise<Target> {
   // The right to read the values is not enough, and this request names the one that is.
-  const [rights, values] = [
+  const [releases, values] = [
     session.client.releases.list(stack),
     session.client.variables.values(stack),
   ];
-  await Promise.allSettled([rights, values]);
-  await rights.catch(explainOldSwarm);
-  return { stack, values: await values.catch(explainOldSwarm) };
+  await Promise.allSettled([releases, values]);
+  return {
+    stack,
+    releases: await releases.catch(explainOldSwarm),
+    values: await values.catch(explainOldSwarm),
+  };
 }
 
 async function stackOf(flags: ProjectFlags): Promise<string> {

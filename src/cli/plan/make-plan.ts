@@ -11,7 +11,7 @@ import {
   type ResolveImage,
 } from "../../project/plan/resolve-images.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
-import { patchedSpecs } from "../../project/variables/patch-spec.ts";
+import { patchedSpecs } from "../../project/variables/recorded/patch-spec.ts";
 import { withFailedJobs } from "../rollout/jobs.ts";
 import type { Session } from "../session.ts";
 import { readState } from "../stacks/stack-state.ts";

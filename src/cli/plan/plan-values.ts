@@ -2,15 +2,21 @@ import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts"
 import type { ReleaseRequestJson } from "../../api/wire/release.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import type { InputsJson } from "../../api/wire/variables.ts";
+import { must } from "../../base/assert.ts";
 import { isClusterError } from "../../base/errors.ts";
 import { noDisk } from "../../project/folders/disk.ts";
+import type { UpContext } from "../../project/meaning/draft.ts";
 import { noContext } from "../../project/meaning/draft.ts";
-import { scopedName } from "../../project/names.ts";
+import { serviceNameOf } from "../../project/names.ts";
 import { withOwnNetworks } from "../../project/plan/own-networks.ts";
 import { releaseContent } from "../../project/plan/release-request.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
-import { changedPart } from "../../project/variables/changed-part.ts";
-import { haveSameMounts, type Obstacle, readChange } from "../../project/variables/read-change.ts";
+import type { ChangedPart } from "../../project/variables/recorded/changed-part.ts";
+import { changedPart, joinParts } from "../../project/variables/recorded/changed-part.ts";
+import type { InputGroup } from "../../project/variables/recorded/input-groups.ts";
+import { inputGroups, joinGroups } from "../../project/variables/recorded/input-groups.ts";
+import type { Blocker, ChangeReading } from "../../project/variables/recorded/read-change.ts";
+import { haveSameMounts, readChange } from "../../project/variables/recorded/read-change.ts";
 import { nodesOf } from "../project/read-up.ts";
 import type { Session } from "../session.ts";
 import { makePlan } from "./make-plan.ts";
@@ -19,36 +25,79 @@ import { placeFolders } from "./place-folders.ts";
 export interface ValuesPlan {
   /** It has only the services and objects that change. */
   readonly content: ReleaseRequestJson;
+  /** What the new release records. */
+  readonly inputs: InputsJson;
   readonly warnings: readonly string[];
   readonly skipped: readonly string[];
   readonly unused: readonly string[];
 }
 
+export interface ValuesChange {
+  readonly from: InputsJson;
+  /** Gives the inputs of a group of services the new values. */
+  edit(inputs: InputsJson): InputsJson;
+}
+
 /**
- * Takes the recorded files of a release through the steps of a deploy, with its former variables and with new ones. That
- * serves `skep env` and rollbacks.
+ * Takes the recorded files of each service through the steps of a deploy, with its former variables and with new ones. That
+ * serves `skep env` and rollbacks. `services` are those of the release.
  */
 export async function planValues(
   session: Session,
   stack: string,
-  { from, to }: { readonly from: InputsJson; readonly to: InputsJson },
+  { from, edit }: ValuesChange,
   services: readonly ServiceJson[],
-): Promise<ValuesPlan | Obstacle> {
+): Promise<ValuesPlan | Blocker> {
   const present = services.map(({ Spec }) => Spec);
-  const reading = readChange(from, to, {
-    ...noContext,
-    ...(await nodesOf(session)),
-    stack,
-    present,
-  });
-  if ("obstacle" in reading) return reading;
-  const names = present.map(({ Name }) => Name);
-  const prepare = async (reporter: Session, written: StackModel) => {
-    const running = written.services.filter(({ name }) => names.includes(scopedName(stack, name)));
-    const model = {
-      ...(from.Preview ? withOwnNetworks(stack, written) : written),
-      services: running,
+  const context = { ...noContext, ...(await nodesOf(session)), stack, present };
+  const parts: GroupPlan[] = [];
+  for (const group of inputGroups(
+    from,
+    present.map(({ Name }) => Name),
+  )) {
+    const part = await planGroup(session, group, edit(group.inputs), context, services);
+    if ("blocker" in part) return part;
+    parts.push(part);
+  }
+  const last = must(parts[0], "the last deploy's services");
+  const plan = joinParts(stack, parts);
+  if ("blocker" in plan) return plan;
+  if (plan.networks.length > 0 && !last.to.Imports)
+    return {
+      blocker: `it concerns a network, and a manager is older than Skep ${firstVersion("env-files")}`,
     };
+  const stopped = plan.services.find((step) => step.present?.Stopped);
+  if (stopped && !context.recordsServiceInputs)
+    return {
+      blocker: `service ${stopped.name} is stopped, and a manager is older than Skep ${firstVersion("service-inputs")}`,
+    };
+  const content = releaseContent(stack, plan, { model: last.after, images: new Map() });
+  return {
+    content: { ...content, Networks: plan.networks, Compose: last.compose },
+    inputs: joinGroups(last.to, parts.flatMap((part) => groupsAfter(stack, part)).slice(1)),
+    warnings: [...new Set([...parts.flatMap(({ warnings }) => warnings), ...plan.warnings])],
+    skipped: parts.flatMap(({ skipped }) => skipped),
+    unused: last.unused.filter((name) => parts.every(({ unused }) => unused.includes(name))),
+  };
+}
+
+interface GroupPlan extends ChangeReading, ChangedPart {
+  readonly group: InputGroup;
+  readonly to: InputsJson;
+}
+
+async function planGroup(
+  session: Session,
+  group: InputGroup,
+  to: InputsJson,
+  context: UpContext,
+  services: readonly ServiceJson[],
+): Promise<GroupPlan | Blocker> {
+  const { stack } = context;
+  const reading = readChange(group, to, context);
+  if ("blocker" in reading) return reading;
+  const prepare = async (reporter: Session, written: StackModel) => {
+    const model = to.Preview ? withOwnNetworks(stack, written) : written;
     // Equal mounts cancel out, whatever they would become.
     if (haveSameMounts(reading.before, reading.after)) return model;
     return await placeFolders(reporter, stack, model, { dryRun: true, quiet: true, disk: noDisk });
@@ -58,24 +107,22 @@ export async function planValues(
     if (isClusterError(error, "INVALID_ARGUMENT")) return undefined;
     throw error;
   });
-  if (before === undefined) return { obstacle: "the stack's mounts need the project's files" };
+  if (before === undefined) return { blocker: "the stack's mounts need the project's files" };
   const after = await prepare(session, reading.after);
-  const models = [before, await prepare(silent, reading.probe)];
-  const since = { models, named: to.Changed, services };
-  const whole = await makePlan(session, stack, after, "always", undefined, since);
-  const part = changedPart(stack, whole, { ...reading, before, after });
-  if ("obstacle" in part) return part;
-  const { plan, skipped } = part;
-  if (plan.networks.length > 0 && !to.Imports)
-    return {
-      obstacle: `it concerns a network, and a manager is older than Skep ${firstVersion("env-files")}`,
-    };
-  const content = releaseContent(stack, plan, { model: reading.after, images: new Map() });
-  const { unused } = reading;
-  return {
-    content: { ...content, Networks: plan.networks },
-    warnings: [...reading.warnings, ...plan.warnings],
-    skipped,
-    unused,
+  const since = {
+    models: [before, await prepare(silent, reading.probe)],
+    named: to.Changed,
+    services,
   };
+  const whole = await makePlan(session, stack, after, "always", undefined, since);
+  return { ...reading, ...changedPart(stack, whole, { ...reading, before, after }), group, to };
+}
+
+// Skipped services keep their former inputs, so the change stays pending for them.
+function groupsAfter(stack: string, { group, to, skipped }: GroupPlan): InputGroup[] {
+  const names = skipped.map((key) => serviceNameOf(stack, key));
+  return [
+    { services: group.services.filter((name) => !names.includes(name)), inputs: to },
+    { services: names, inputs: group.inputs },
+  ];
 }

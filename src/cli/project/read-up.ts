@@ -1,15 +1,23 @@
 import type { Command } from "commander";
+import type { Addition } from "../../api/syntax/older-versions/first-versions.ts";
 import { firstVersion, predates } from "../../api/syntax/older-versions/first-versions.ts";
-import type { InputsJson } from "../../api/wire/variables.ts";
+import type { InputsJson, ValuesJson } from "../../api/wire/variables.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
 import { noContext, type UpContext } from "../../project/meaning/draft.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
 import { type UpNotes, upNotes } from "../../project/plan/present-services.ts";
 import { problemLine } from "../../project/problems.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
+import { noInputs } from "../../project/variables/changed-inputs.ts";
 import { checkoutNotes } from "../../project/variables/checkout-notes.ts";
 import { checkNothingHidden } from "../../project/variables/hidden-texts.ts";
 import { type ReplacedFile, readCheckout } from "../../project/variables/read-checkout.ts";
+import type { Redeploy } from "../../project/variables/recorded/build-records.ts";
+import {
+  secretVersions,
+  withSecretVersions,
+} from "../../project/variables/recorded/build-records.ts";
+import { inputGroups, releasedServices } from "../../project/variables/recorded/input-groups.ts";
 import { collect, type Session } from "../session.ts";
 import { servicesOf } from "../stacks/stack-state.ts";
 import { keepingLacked } from "./lacked-files.ts";
@@ -33,6 +41,10 @@ export interface UpReading extends UpNotes, Pick<Project, "setting"> {
   readonly revision: string | undefined;
   readonly preview: Preview;
   readonly replaced: readonly ReplacedFile[];
+  readonly redeploy: Redeploy;
+  readonly secretVersions: ValuesJson;
+  /** False while a manager is too old to keep the inputs of each service. */
+  readonly recordsServiceInputs: boolean;
 }
 
 /** Adds `--profile`, `--no-deps` and `--as-compose`. */
@@ -91,9 +103,19 @@ export async function readUp(
     upNotes(model, reading.context, flags),
     checkoutNotes(checkout, reading),
   ];
+  const members = releasedServices(releases, services).map(({ Spec }) => Spec.Name);
+  // Before the first release, the inputs are those of the stack that `--env-from` names.
+  const redeploy = {
+    reading,
+    groups: inputGroups((values?.Release && values.Inputs) || noInputs, members),
+  };
+  const versions = secretVersions(redeploy);
   return {
     ...notes,
-    model,
+    model: withSecretVersions(model, versions, nodes.recordsServiceInputs),
+    redeploy,
+    secretVersions: versions,
+    recordsServiceInputs: nodes.recordsServiceInputs,
     setting,
     replaced,
     preview,
@@ -130,20 +152,24 @@ function profilesOf(setting: Project["setting"], flags: UpFlags): string[] {
 /** What the meaning of a project needs to know of the nodes. */
 export async function nodesOf({
   client,
-}: Session): Promise<Pick<UpContext, "nodes" | "oldManagers">> {
+}: Session): Promise<
+  Pick<UpContext, "nodes" | "oldManagers"> & Pick<UpReading, "recordsServiceInputs">
+> {
   const nodes = await client.nodes.list().catch((error: unknown) => {
     if (error instanceof ApiError) return [];
     throw error;
   });
-  const oldManagers = nodes
-    .filter(
-      ({ ManagerStatus, Description }) =>
-        ManagerStatus &&
-        predates(Description.Engine?.EngineVersion?.split("+skep.")[1], "container-options"),
-    )
-    .map(({ Description }) => Description.Hostname ?? "");
+  const managersWithout = (addition: Addition) =>
+    nodes
+      .filter(
+        ({ ManagerStatus, Description }) =>
+          ManagerStatus &&
+          predates(Description.Engine?.EngineVersion?.split("+skep.")[1], addition),
+      )
+      .map(({ Description }) => Description.Hostname ?? "");
   return {
-    oldManagers,
+    oldManagers: managersWithout("container-options"),
+    recordsServiceInputs: managersWithout("service-inputs").length === 0,
     nodes: nodes.map(({ Description }) => ({
       hostname: Description.Hostname ?? "",
       architecture: Description.Platform?.Architecture ?? "",

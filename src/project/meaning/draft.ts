@@ -61,7 +61,9 @@ export function hasComposeMeaning({ TaskTemplate }: ServiceSpecJson): boolean {
 /** Whether the service runs with the meaning of `docker stack deploy`, and must stay what it is. */
 export function isEarlier(context: UpContext, key: string): boolean {
   const spec = presentSpec(context, key);
-  return spec !== undefined && !hasComposeMeaning(spec) && !context.convertsAll;
+  if (spec === undefined || hasComposeMeaning(spec)) return false;
+  const { convertsAll, named } = context;
+  return !convertsAll || (named.length > 0 && !named.includes(key) && !named.includes(spec.Name));
 }
 
 /** A service while Compose's keys in `up` are rewritten into its `fields`. */

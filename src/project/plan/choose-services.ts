@@ -47,6 +47,11 @@ export function chooseServices(
   const deployed = fullNames(services);
   const untouched = [...known].filter((name) => !deployed.includes(name));
   checkHandovers(running, model, deployed, untouched);
+  return { model: withOnlyServices(model, services), untouched };
+}
+
+/** Pure: the model with these services, and the secrets and configs that they, their builds and their routes use. */
+export function withOnlyServices(model: StackModel, services: readonly StackService[]): StackModel {
   const used = (kind: "secrets" | "configs") => {
     const references = services.flatMap(({ fields, build }) => [
       ...(fields[kind] ?? []),
@@ -59,10 +64,18 @@ export function chooseServices(
       ofRoutes.includes(key) || references.some(({ source }) => source === key);
     return Object.fromEntries(Object.entries(model[kind]).filter(([key]) => isUsed(key)));
   };
-  return {
-    model: { ...model, services, secrets: used("secrets"), configs: used("configs") },
-    untouched,
-  };
+  return { ...model, services, secrets: used("secrets"), configs: used("configs") };
+}
+
+/** Pure: the services to which the flags of a deploy apply: the named ones, or else all. Throws for an unknown name. */
+export function targetServices(
+  stack: string,
+  model: StackModel,
+  named: readonly string[],
+): readonly StackService[] {
+  return named.length === 0
+    ? model.services
+    : named.map((name) => serviceNamed(stack, model, name));
 }
 
 function serviceNamed(stack: string, { services }: StackModel, given: string): StackService {

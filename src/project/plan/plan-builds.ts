@@ -36,18 +36,49 @@ export function baseServiceOf(stack: string, context: string): string | undefine
   return key === undefined ? undefined : fittedKey(stack, key);
 }
 
+/** Pure: whether the service has a build that gives an image this name. */
+export function isBuilderOf(stack: string, service: StackService, image: string): boolean {
+  const names = service.build ? [imageNameOf(stack, service), ...(service.build.tags ?? [])] : [];
+  return names.some((name) => isSameReference(name, image));
+}
+
 /**
- * Pure: the builds of the model's services, and of those in the `whole` project whose images they have as contexts.
- * Throws INVALID_ARGUMENT if different builds would make the same image.
+ * Pure: the services, and those of the `whole` project that build an image which they run or build upon. `bases` has the
+ * images that each service's Dockerfile names.
  */
-export function planBuilds(stack: string, model: StackModel, whole = model): PlannedBuild[] {
-  const services = [...model.services];
-  for (const { build } of services) {
-    for (const context of Object.values(build?.additional_contexts ?? {})) {
-      const isBase = ({ name }: StackService) => name === baseServiceOf(stack, context);
-      if (!services.some(isBase)) services.push(...whole.services.filter(isBase));
-    }
+export function withBuilders(
+  stack: string,
+  chosen: readonly StackService[],
+  whole: StackModel,
+  bases: ReadonlyMap<string, readonly string[]> = new Map(),
+): StackService[] {
+  const services = [...chosen];
+  for (const { name, fields, build } of services) {
+    const contexts = Object.values(build?.additional_contexts ?? {}).map((context) =>
+      baseServiceOf(stack, context),
+    );
+    const images = build ? (bases.get(name) ?? []) : [fields.image ?? ""];
+    const isNeeded = (other: StackService) =>
+      contexts.includes(other.name) || images.some((image) => isBuilderOf(stack, other, image));
+    const known = services.map((service) => service.name);
+    services.push(
+      ...whole.services.filter((other) => !known.includes(other.name) && isNeeded(other)),
+    );
   }
+  return services;
+}
+
+/**
+ * Pure: the builds that the model's services need; see `withBuilders`. Throws INVALID_ARGUMENT if different builds would
+ * make the same image.
+ */
+export function planBuilds(
+  stack: string,
+  model: StackModel,
+  whole = model,
+  bases?: ReadonlyMap<string, readonly string[]>,
+): PlannedBuild[] {
+  const services = withBuilders(stack, model.services, whole, bases);
   const builds: PlannedBuild[] = [];
   for (const service of services) {
     const { name, build: settings } = service;
@@ -70,8 +101,8 @@ export function planBuilds(stack: string, model: StackModel, whole = model): Pla
   return builds;
 }
 
-// As in Compose. The name of an image allows fewer spellings than those of stacks and services.
-function imageNameOf(stack: string, { name, fields }: StackService): string {
+/** Pure: as in Compose. The name of an image allows fewer spellings than those of stacks and services. */
+export function imageNameOf(stack: string, { name, fields }: StackService): string {
   const plain = `${stack}-${name}`
     .toLowerCase()
     .replace(/[._-]*\.[._-]+|[._-]+\.|_+-[_-]*|-+_[_-]*|___+/g, "-");

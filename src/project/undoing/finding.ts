@@ -2,7 +2,7 @@ import { fewNames } from "../../base/lists.ts";
 
 /** Something of others that a deploy would undo. */
 export interface Finding {
-  readonly kind: "commit" | "by-hand" | "private-file" | "variable" | "second-stack";
+  readonly kind: "commit" | "by-hand" | "private-file" | "variable" | "sources" | "second-stack";
   /** Continues "this deploy …", as in "replaces ./site.key, which ann@laptop sent". It never has a value. */
   readonly text: string;
 }

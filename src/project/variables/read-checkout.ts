@@ -1,5 +1,5 @@
 import { join, relative, resolve } from "node:path";
-import { hiddenValue } from "../../api/syntax/diff-values.ts";
+import { redacted } from "../../api/syntax/variables/redacted.ts";
 import type { InputFileJson, InputsJson, StackValuesJson } from "../../api/wire/variables.ts";
 import { envVariables } from "../load/load.ts";
 import type { Variables } from "../load/substitute.ts";
@@ -181,9 +181,14 @@ function composeFiles({ sources }: Checkout, { files }: Reading): InputFileJson[
   return all.reduce((sum, { Text }) => sum + Text.length, 0) > recordedLengthMax ? [] : all;
 }
 
-// A token that only a build or a secret gets is not recorded. Two readings of the inputs agree without it too.
-function shellValues({ asked, model }: Reading, shell: Variables): Record<string, string> {
-  const shown = JSON.stringify(model.services.map(({ fields }) => ({ ...fields, build: null })));
+// A token that only a build or a secret gets is not recorded. Configs and specs are readable anyway.
+function shellValues({ asked, model }: Reading, shell: Variables): InputsJson["Shell"] {
+  const shown = JSON.stringify([
+    model.services.map(({ fields }) => ({ ...fields, build: null })),
+    Object.values(model.configs).map(({ file, data }) => (file ? "" : data?.toString())),
+    model.volumes,
+    model.networks,
+  ]);
   const withheld = [
     ...model.services.flatMap(({ build }) => Object.values(build?.args ?? {})),
     ...Object.values(model.secrets).map(({ environment }) => environment && shell(environment)),
@@ -194,7 +199,7 @@ function shellValues({ asked, model }: Reading, shell: Variables): Record<string
     const isToken =
       withheld.some((text) => text?.includes(value)) &&
       !shown.includes(JSON.stringify(value).slice(1, -1));
-    return [[name, isToken && name !== "COMPOSE_PROJECT_NAME" ? hiddenValue : value]];
+    return [[name, isToken && name !== "COMPOSE_PROJECT_NAME" ? redacted : value]];
   });
   return Object.fromEntries(entries);
 }

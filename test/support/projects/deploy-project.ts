@@ -31,13 +31,21 @@ export class DeployProject {
     writeFiles(this.folder, files);
   }
 
-  run(line: string): Promise<CommandResult> {
-    return tryCommand(binaries.skep, this.#args(line), { cwd: this.folder, timeoutMs: 240_000 });
+  run(line: string, shell: Readonly<Record<string, string>> = {}): Promise<CommandResult> {
+    return tryCommand(binaries.skep, this.#args(line), {
+      cwd: this.folder,
+      env: { ...process.env, ...shell },
+      timeoutMs: 240_000,
+    });
   }
 
   /** Resolves with all that the command has printed, and rejects with it unless the exit code is the expected one. */
-  async skep(line: string, expected = 0): Promise<string> {
-    const { exitCode, stdout, stderr } = await this.run(line);
+  async skep(
+    line: string,
+    expected = 0,
+    shell?: Readonly<Record<string, string>>,
+  ): Promise<string> {
+    const { exitCode, stdout, stderr } = await this.run(line, shell);
     if (exitCode === expected) return stdout + stderr;
     throw new Error(`skep ${line}: exit ${exitCode}: ${stdout}${stderr}`);
   }

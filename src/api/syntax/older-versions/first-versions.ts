@@ -27,7 +27,7 @@ export const additions = {
     "variables",
   ],
   "0.6.0": ["env-files", "renewed-volumes"],
-  "0.7.0": ["rollback-options"],
+  "0.7.0": ["service-inputs", "rollback-options"],
 } as const;
 
 export type Addition = (typeof additions)[keyof typeof additions][number];

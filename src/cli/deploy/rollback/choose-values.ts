@@ -4,12 +4,9 @@ import type {
   ReleaseRequestJson,
 } from "../../../api/wire/release.ts";
 import type { ServiceJson } from "../../../api/wire/service.ts";
-import type { StackValuesJson } from "../../../api/wire/variables.ts";
-import {
-  differingNames,
-  noInputs,
-  settledInputs,
-} from "../../../project/variables/changed-inputs.ts";
+import type { InputsJson, StackValuesJson } from "../../../api/wire/variables.ts";
+import { differingNames, noInputs } from "../../../project/variables/changed-inputs.ts";
+import { inputGroups, withStoredValues } from "../../../project/variables/recorded/input-groups.ts";
 import { choose, confirm, mayAsk } from "../../input/confirm.ts";
 import { planValues } from "../../plan/plan-values.ts";
 import type { Session } from "../../session.ts";
@@ -20,28 +17,36 @@ import { withNetworkNames } from "./rollback-run.ts";
 export async function chooseValues(
   session: Session,
   { Release: release, Inputs: inputs, Unchanged }: ReleaseCreatedJson,
-  { Stored, Imports }: StackValuesJson,
+  values: StackValuesJson,
   flags: RollbackFlags,
 ): Promise<ReleaseRequestJson | undefined> {
   const { Stack: stack, RollbackTo: number = release.Number } = release;
   const from = inputs ?? noInputs;
-  const names = differingNames(from, { ...from, Stored, Imports });
-  if (names.length === 0) return undefined;
-  const to = {
-    ...settledInputs(stack, { ...from, Stored, Imports }, names),
+  const services = servicesIn(release);
+  const edit = (recorded: InputsJson) => ({
+    ...withStoredValues(stack, recorded, values),
     Changed: [],
     BasedOn: 0,
-  };
-  const services = servicesIn(release);
-  const plan = await planValues(session, stack, { from, to }, services).catch((error: unknown) => {
-    if (flags.keepVariables) throw error;
-    return { obstacle: "its files do not take them" };
   });
+  const groups = inputGroups(
+    from,
+    services.map(({ Spec }) => Spec.Name),
+  );
+  const names = [
+    ...new Set(groups.flatMap((group) => differingNames(group.inputs, edit(group.inputs)))),
+  ];
+  if (names.length === 0) return undefined;
+  const plan = await planValues(session, stack, { from, edit }, services).catch(
+    (error: unknown) => {
+      if (flags.keepVariables) throw error;
+      return { blocker: "its files do not take them" };
+    },
+  );
   const fact = `the services get the values of release ${number} for ${names.join(", ")}`;
   const later = `${fact}, but a rollback leaves the stored variables alone, and the next deploy applies them again`;
   const asks = mayAsk(flags) && !flags.dryRun && !Unchanged;
-  if ("obstacle" in plan) {
-    const reason = `release ${number} cannot get today's values, because ${plan.obstacle}`;
+  if ("blocker" in plan) {
+    const reason = `release ${number} cannot get today's values, because ${plan.blocker}`;
     if (flags.keepVariables)
       throw new Error(`${reason}; check out its commit, and run \`skep deploy\``);
     session.warn(`${later}; ${reason}`);
@@ -53,7 +58,7 @@ export async function chooseValues(
     flags.keepVariables ||
     plan.content.Services.length === 0 ||
     (asks && (await choose(question, ["yes", "no"])) === "yes");
-  if (keeps) return { ...plan.content, Inputs: to };
+  if (keeps) return { ...plan.content, Inputs: plan.inputs };
   session.warn(
     `${later}; \`skep rollback ${stack} --to ${flags.to ?? number} --keep-variables\` keeps today's`,
   );

@@ -7,7 +7,7 @@ import { lacksReleases } from "../../stacks/release-calls.ts";
 export function checkStorable(
   command: EnvCommand,
   { Imports, Stored }: StackValuesJson,
-  obstacle = "no release is made",
+  blocker = "no release is made",
 ): void {
   const names =
     command.kind === "unset" && !Imports
@@ -15,7 +15,7 @@ export function checkStorable(
       : [];
   if (names.length > 0)
     throw new Error(
-      `nothing was changed, because ${obstacle}; deploy with env files that lack ${names.join(", ")}`,
+      `nothing was changed, because ${blocker}; deploy with env files that lack ${names.join(", ")}`,
     );
 }
 

@@ -22,6 +22,7 @@ import { withRenewals } from "../data/managed/renewals.ts";
 import { withSharedFiles } from "../data/managed/shared-files.ts";
 import { admitExpiry } from "../stacks/expiry/admit.ts";
 import { withPresentContent } from "../stacks/variables/based-request.ts";
+import { withEarlierInputs } from "../stacks/variables/earlier-inputs.ts";
 import { admitInputs, storeChanged, withInputsOf } from "../stacks/variables/release-inputs.ts";
 import { checkRevision } from "../stacks/variables/revision.ts";
 import { type MoveContext, rollOutToOthers } from "./apply-move.ts";
@@ -35,7 +36,7 @@ import { withLaterCommit } from "./later-commit.ts";
 import { otherServices, type StepWarnings, serviceSteps, trySteps } from "./plan-steps.ts";
 import { encryptionWarnings, putObjects } from "./put-objects.ts";
 import { withGivenValues, withRetainedFiles } from "./rollback-values.ts";
-import { formerFilesWarnings, withUntouched } from "./untouched.ts";
+import { formerFilesWarnings, withPresentKeys, withUntouched } from "./untouched.ts";
 
 /** A release must fit into one entry of the log. */
 const releaseBytesMax = 4 * 1024 * 1024;
@@ -59,7 +60,8 @@ export function acceptRelease(
   const releases = releasesOf(tx, stack);
   const serving = releases.find(hasSucceeded);
   const renewed = withRenewals(tx, withSharedFiles(tx, given), () => context.newId());
-  const request = withUntouched(tx, withPresentContent(tx, renewed, serving), serving);
+  const based = withPresentContent(tx, withPresentKeys(renewed, serving), serving);
+  const request = withEarlierInputs(withUntouched(tx, based, serving), serving);
   const requestId = request.origin?.requestId;
   const repeated = releases.find(({ origin }) => requestId && origin?.requestId === requestId);
   if (repeated)
@@ -137,7 +139,10 @@ export function acceptRelease(
       (name) => `service ${name} is not part of this release and stays; --prune removes it`,
     ),
     ...steps
-      .filter(({ action, wasStopped }) => wasStopped && action === "STEP_KEEP")
+      .filter(
+        ({ action, wasStopped, staysStopped }) =>
+          staysStopped || (wasStopped && action === "STEP_KEEP"),
+      )
       .map(({ name }) => `service ${name} stays stopped; \`skep stack start\` starts it`),
     ...(request.isRollback ? encryptionWarnings(tx, content) : []),
     ...admitInputs(tx, request, release, serving),

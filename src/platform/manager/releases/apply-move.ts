@@ -63,7 +63,7 @@ export function writeStep(
 ): { readonly serviceId: string; readonly warnings: string[] } {
   const { serviceId, spec } = step;
   const found = handOverTo(tx, step, spec, goalsAhead(steps));
-  const service = found && withStopped(found, false, nowMs);
+  const service = found && !step.staysStopped ? withStopped(found, false, nowMs) : found;
   if (spec === null) {
     if (service !== undefined) writes.removeService(tx, service);
     return { serviceId, warnings: [] };

@@ -64,6 +64,7 @@ export function verdictOn(
     return { kind: "failed", message, taskId: "" };
   }
   if (step.begunAt === null || step.action === "STEP_RECORD") return undefined;
+  if (step.staysStopped && service.stopped) return { kind: "done" };
   return judgeStep(view, release, step, service, nowMs);
 }
 
@@ -89,6 +90,8 @@ export function gatesOf(
     const other = byName.get(name);
     const service = other && serviceOf(view, other);
     if (!other || !service || other.action === "STEP_RECORD") return [];
+    // A service that stays stopped needs no other, and nothing can wait for it.
+    if (step.staysStopped || other.staysStopped) return [];
     // A rollback runs no job, so it waits for none.
     if (rollbackTo > 0 && runsOnce(steps, other)) return [];
     const sinceMs = other.begunAt ? timestampMs(other.begunAt) : reachedMs;

@@ -37,10 +37,12 @@ export function serviceSteps(
   content: Content,
   objects: Objects,
 ): ReleaseStep[] {
+  const changesVariables = Boolean(request.origin?.inputs?.basedOn);
   return content.services.flatMap((wanted): ReleaseStep | [] => {
     const service = view.byName("service", wanted.name);
     checkOwner(request.stack, "service", service?.spec);
-    const hasRun = request.isRollback || request.untouchedServices.includes(wanted.name);
+    const hasRun =
+      request.isRollback || changesVariables || request.untouchedServices.includes(wanted.name);
     const bound = withObjectIds(view, must(wanted.spec, "the spec"), objects, hasRun);
     const isOnce =
       runsOnce(content.services, wanted) ||
@@ -52,9 +54,11 @@ export function serviceSteps(
     const staysGone = isOnce || request.untouchedServices.includes(wanted.name);
     if (service === undefined && staysGone && request.isRollback) return [];
     const isKept = service !== undefined && request.keptServices.includes(wanted.name);
-    const action = isKept
-      ? "STEP_KEEP"
-      : actionFor(view, service, spec, isOnce, request.isRollback);
+    const staysStopped = changesVariables && service?.stopped;
+    const action =
+      isKept || (staysStopped && sameServiceSpec(spec, service.spec))
+        ? "STEP_KEEP"
+        : actionFor(view, service, spec, isOnce, request.isRollback);
     const image = spec.task?.container?.image ?? "";
     const before = action === "STEP_KEEP" ? null : (service?.spec ?? null);
     return {
@@ -62,6 +66,7 @@ export function serviceSteps(
       dependsOn: wanted.dependsOn,
       buildKey: wanted.buildKey,
       ...notBegun(view, service),
+      ...(staysStopped && { staysStopped }),
       spec,
       image,
       action,

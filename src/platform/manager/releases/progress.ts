@@ -14,7 +14,8 @@ import { gatesOf, verdictOn } from "./next-move.ts";
 /** Pure: how far the services that a release changes are. After a failure: how far they are on their way back. */
 export function progressOf(release: Release, view: StoreView, nowMs: number): StepProgress[] {
   const steps = release.steps.filter(
-    ({ action }) => action !== "STEP_KEEP" && action !== "STEP_RECORD",
+    ({ action, staysStopped }) =>
+      action !== "STEP_KEEP" && action !== "STEP_RECORD" && !staysStopped,
   );
   if (release.failure !== null) return steps.flatMap((step) => wayBack(release, step, view, nowMs));
   const next = steps.find(({ action, begunAt }) => action !== "STEP_REMOVE" && begunAt === null);

@@ -11,6 +11,7 @@ import {
 import { stackOfSpec } from "../../../model/releases.ts";
 import { validateServiceSpec } from "../../../model/validate/service.ts";
 import type { StoreView } from "../../../store/store-view.ts";
+import { withGivenFiles } from "../stacks/variables/based-request.ts";
 import { withChangedNetworks } from "../stacks/variables/changed-networks.ts";
 import type { Content } from "./content.ts";
 
@@ -31,14 +32,7 @@ export function withGivenValues(content: Content, request: CreateReleaseRequest)
     const given = named(specs, step.name);
     if (!given) return step;
     validateServiceSpec(withStandInIds(given));
-    // Without its ID, a reference gets the new version.
-    const spec = fileTables.reduce(
-      (one, table) =>
-        withFileIds(one, table, ([id, name]) =>
-          named<FileSpec>(request[`${table}s`], name) ? "" : id,
-        ),
-      given,
-    );
+    const spec = withGivenFiles(given, request);
     return {
       ...step,
       spec,

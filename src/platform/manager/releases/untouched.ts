@@ -14,6 +14,8 @@ export function withUntouched(
   request: CreateReleaseRequest,
   present: Release | undefined,
 ): CreateReleaseRequest {
+  // A change of variables has all steps already, and must not adopt other services.
+  if (request.origin?.inputs?.basedOn) return request;
   const names = new Set(request.services.map(({ spec }) => spec?.annotations?.name));
   const untouched = new Set(request.untouchedServices);
   const released = new Map(present?.steps.map((step) => [step.name, step]));
@@ -34,6 +36,19 @@ export function withUntouched(
     services: [...request.services, ...added],
     keptServices: [...request.keptServices, ...added.map(({ name }) => name)],
   };
+}
+
+/** Pure: the request in which an image that stays without a build, as with `--no-build`, keeps its key. */
+export function withPresentKeys(
+  request: CreateReleaseRequest,
+  present: Release | undefined,
+): CreateReleaseRequest {
+  const keys = new Map(present?.steps.map(({ image, buildKey }) => [image, buildKey]));
+  const services = request.services.map((step) => ({
+    ...step,
+    buildKey: step.buildKey || (keys.get(step.spec?.task?.container?.image ?? "") ?? ""),
+  }));
+  return { ...request, services };
 }
 
 /** Pure: each task brings a volume to the project's files in its own spec, and so may undo what the release writes. */

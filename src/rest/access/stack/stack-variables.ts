@@ -19,6 +19,8 @@ export function stackVariables(cluster: ClusterApi, deployer: Deployer): Partial
           shell: {},
           imports: null,
           nextImports: null,
+          earlier: null,
+          builds: null,
         },
         compose: "",
         hidden: [],

@@ -3,22 +3,43 @@ import {
   checkVariables,
   variablesMax,
 } from "../../../api/syntax/variables/limits.ts";
-import type { ImportsJson, InputsJson } from "../../../api/wire/variables.ts";
+import type {
+  BuildRecordsJson,
+  ImportsJson,
+  InputsJson,
+  ProjectInputsJson,
+} from "../../../api/wire/variables.ts";
+import type { BuildRecords } from "../../../gen/skep/BuildRecords.ts";
 import type { Imports } from "../../../gen/skep/Imports.ts";
 import type { ReleaseInputs } from "../../../gen/skep/ReleaseInputs.ts";
+import type { ServiceInputs } from "../../../gen/skep/ServiceInputs.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 
 export function inputsJson(inputs: ReleaseInputs): InputsJson {
+  const { earlier, builds } = inputs;
   return {
-    Stored: inputs.stored,
-    ...(inputs.imports && { Imports: importsJson(inputs.imports) }),
+    ...projectInputsJson(inputs),
     ...(inputs.preview && { Preview: inputs.preview }),
+    ...(earlier && {
+      Earlier: earlier.groups.map((group) => ({
+        ...projectInputsJson(group),
+        Services: group.services,
+      })),
+    }),
+    ...(builds && { Builds: buildsJson(builds) }),
     Changed: inputs.changed,
     BasedOn: inputs.basedOn,
     PublicNames: inputs.publicNames,
+    FolderInRepository: inputs.folderInRepository,
+  };
+}
+
+function projectInputsJson(inputs: Omit<ServiceInputs, "services">): ProjectInputsJson {
+  return {
+    Stored: inputs.stored,
+    ...(inputs.imports && { Imports: importsJson(inputs.imports) }),
     Shell: inputs.shell,
     Folder: inputs.folder,
-    FolderInRepository: inputs.folderInRepository,
     Profiles: inputs.profiles,
     Files: inputs.files.map(({ kind, path, text, owner }) => ({
       Kind: kind,
@@ -29,21 +50,56 @@ export function inputsJson(inputs: ReleaseInputs): InputsJson {
   };
 }
 
+function buildsJson({ secretVersions, services }: BuildRecords): BuildRecordsJson {
+  return {
+    SecretVersions: secretVersions,
+    Services: services.map((build) => ({
+      Name: build.name,
+      Arguments: build.arguments,
+      Pending: build.pending,
+    })),
+  };
+}
+
 /** Throws status 400. The size of the files counts towards that of the release. */
 export function readInputs(json: JsonObject): ReleaseInputs {
-  const [imports, next] = [json.object("Imports"), json.object("NextImports")];
+  const [next, builds] = [json.object("NextImports"), json.object("Builds")];
   const preview = json.enumValue("Preview", { plain: "plain", isolated: "isolated" }, "");
+  const groups = json.objects("Earlier", (group) => ({
+    ...readProjectInputs(group),
+    services: readNames(group, "Services"),
+  }));
   return {
-    ...(imports && { imports: readImports(imports) }),
+    ...readProjectInputs(json),
     ...(next && { nextImports: readImports(next) }),
     ...(preview && { preview }),
-    stored: readValues(json, "Stored"),
+    ...(groups.length > 0 && { earlier: { groups } }),
+    ...(builds && { builds: readBuilds(builds) }),
     changed: readNames(json, "Changed"),
     basedOn: json.integer("BasedOn"),
     publicNames: readNames(json, "PublicNames"),
+    folderInRepository: json.text("FolderInRepository"),
+  };
+}
+
+function readBuilds(json: JsonObject): BuildRecords {
+  return {
+    secretVersions: json.textMap("SecretVersions"),
+    services: json.objects("Services", (build) => ({
+      name: build.text("Name"),
+      arguments: readNames(build, "Arguments"),
+      pending: readNames(build, "Pending"),
+    })),
+  };
+}
+
+function readProjectInputs(json: JsonObject): Omit<ServiceInputs, "services"> {
+  const imports = json.object("Imports");
+  return {
+    ...(imports && { imports: readImports(imports) }),
+    stored: readValues(json, "Stored"),
     shell: json.textMap("Shell"),
     folder: json.text("Folder"),
-    folderInRepository: json.text("FolderInRepository"),
     profiles: json.texts("Profiles"),
     files: json.objects("Files", (file) => ({
       kind: file.text("Kind"),

@@ -320,6 +320,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
       ],
       "--resolve-image": [bad("--resolve-image", "often", "always, changed, never")],
       "--on-undo": [bad("--on-undo", "never", "ask, warn, refuse")],
+      "--build-arg": [bad("--build-arg", "=x", "key=value")],
       "--with-file": { none: "it needs a project: see test/unit/cli/env/previews.test.ts" },
       "--drop-file": { none: "only the cluster knows which files it keeps" },
       "--expires": ["", "3", "0", "0d", "3 days", "366d"].map((text) =>
@@ -385,6 +386,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     rows: {
       "--profile": { none: "only the compose files say which profiles there are" },
       "--service": { none: "only the compose files say which services there are" },
+      "--build-arg": [bad("--build-arg", "=x", "key=value")],
       "--with-file": { none: "it needs a project: see test/unit/cli/env/previews.test.ts" },
       "--drop-file": { none: "only the cluster knows which files it keeps" },
       "--env-from": { none: "it needs a project: see test/unit/cli/env/commands.test.ts" },

@@ -57,7 +57,7 @@ const tool = "user: $A, profiles: [tools]";
 table("a change of a variable", change, {
   "needs a recorded compose file": [
     { services: [""], kind: "other" },
-    having({ obstacle: /not recorded/ }),
+    having({ blocker: /not recorded/ }),
   ],
   "reaches a field of an extended file": [
     { services: ["extends: {file: base1, service: a}"] },
@@ -65,7 +65,7 @@ table("a change of a variable", change, {
   ],
   "cannot choose another such file": [
     { services: ["extends: {file: base$A, service: a}"] },
-    having({ obstacle: /names another file/ }),
+    having({ blocker: /names another file/ }),
   ],
   "reaches only the user of its secret": [
     {

@@ -6,8 +6,8 @@ import {
   noInputs,
   settledInputs,
 } from "../../../../src/project/variables/changed-inputs.ts";
-import { patchSpec } from "../../../../src/project/variables/patch-spec.ts";
-import { readChange } from "../../../../src/project/variables/read-change.ts";
+import { patchSpec } from "../../../../src/project/variables/recorded/patch-spec.ts";
+import { readChange } from "../../../../src/project/variables/recorded/read-change.ts";
 import { having, type Parts, partOf, refused, table } from "../../../support/tables.ts";
 
 const file = (Kind: string, Path: string, Text: string) => ({ Kind, Path, Text, Owner: "" });
@@ -52,7 +52,7 @@ function change(keys: string) {
   ];
   const from = { ...noInputs, Folder: "/p", Files, Stored: { V: "1", W: "1" } };
   return readChange(
-    from,
+    { inputs: from, services: ["s_a"] },
     { ...from, Stored: { V: "new", W: "1" }, Changed: ["V"] },
     {
       ...noContext,
@@ -67,11 +67,11 @@ table("a variable that is set", change, {
   "is used by an env file": ["env_file: a.env", having({ unused: [] })],
   "needs a deploy for a folder of the project": [
     "volumes: [./$V:/d]",
-    having({ obstacle: /files that service a mounts/ }),
+    having({ blocker: /files that service a mounts/ }),
   ],
   "also for one in the home": [
     "volumes: [~/$V:/d]",
-    having({ obstacle: /files that service a mounts/ }),
+    having({ blocker: /files that service a mounts/ }),
   ],
   "is warned of like in a deploy": ["depends_on: [$V]", having({ warnings: [/no service new/] })],
   "must be valid in its field": ["deploy: {replicas: $V}", refused(/whole number/)],

@@ -2,7 +2,7 @@ import type { ServiceSpecJson } from "../../../../src/api/wire/service.ts";
 import type { ValuesJson } from "../../../../src/api/wire/variables.ts";
 import { type EnvCommand, edited, editOf } from "../../../../src/project/variables/edit-stored.ts";
 import { roleOf } from "../../../../src/project/variables/import-role.ts";
-import { patchSpec } from "../../../../src/project/variables/patch-spec.ts";
+import { patchSpec } from "../../../../src/project/variables/recorded/patch-spec.ts";
 import {
   importedFile,
   overridesOf,

@@ -4,9 +4,9 @@ import { noContext } from "../../../../src/project/meaning/draft.ts";
 import { planStack } from "../../../../src/project/plan/plan-stack.ts";
 import { serviceSpecs } from "../../../../src/project/plan/present-services.ts";
 import type { StackModel } from "../../../../src/project/schema/stack-model.ts";
-import { changedPart } from "../../../../src/project/variables/changed-part.ts";
-import { patchedSpecs } from "../../../../src/project/variables/patch-spec.ts";
-import { readChange } from "../../../../src/project/variables/read-change.ts";
+import { changedPart } from "../../../../src/project/variables/recorded/changed-part.ts";
+import { patchedSpecs } from "../../../../src/project/variables/recorded/patch-spec.ts";
+import { readChange } from "../../../../src/project/variables/recorded/read-change.ts";
 
 /** The pure steps of a change of variables, in a cluster that has only these services. */
 export function plannedValues(
@@ -16,14 +16,17 @@ export function plannedValues(
   services: readonly ServiceJson[],
 ) {
   const present = services.map(({ Spec }) => Spec);
-  const reading = readChange(from, to, { ...noContext, stack, present });
-  if ("obstacle" in reading) return reading;
+  const reading = readChange({ inputs: from, services: present.map(({ Name }) => Name) }, to, {
+    ...noContext,
+    stack,
+    present,
+  });
+  if ("blocker" in reading) return reading;
   const { before, probe, after } = reading;
   const state = { services, networks: [], secrets: [], configs: [] };
   const draftOf = (model: StackModel) => ({ specs: serviceSpecs(stack, model, state) });
   const specs = patchedSpecs(state, [before, probe].map(draftOf), draftOf(after).specs, to.Changed);
   const part = changedPart(stack, planStack(stack, after, specs, state), reading);
-  if ("obstacle" in part) return part;
   return {
     specs: part.plan.services.map(({ spec }) => spec),
     secrets: part.plan.secrets.map(({ request }) => request),

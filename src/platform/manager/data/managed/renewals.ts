@@ -29,9 +29,13 @@ export function withRenewals(
   const labelled = request.services.map((step) => {
     const composeSlot = composeSlotOf({ ...writerOf(step.spec), slot: 1 });
     const { labels, mounts = [] } = composeSlot?.spec?.container ?? {};
-    const present = dataOwnerNamed(view, step.spec?.annotations?.name ?? "")?.spec?.task;
+    const name = step.spec?.annotations?.name ?? "";
+    const present = dataOwnerNamed(view, name)?.spec?.task;
     if (!composeSlot) return step;
-    const renews = request.renewsVolumes && mayHaveAnonymous(view, composeSlot, request);
+    const renews =
+      request.renewsVolumes &&
+      !request.dependencies.includes(name) &&
+      mayHaveAnonymous(view, composeSlot, request);
     const renewal = renews ? newId() : renewalIn(present?.container?.labels);
     if (renewal === "") return step;
     const changed = withContainer(step, { labels: { ...labels, [renewalLabel]: renewal } });

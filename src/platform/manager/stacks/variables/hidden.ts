@@ -16,10 +16,11 @@ export function hiddenOf(
   releases = releasesOf(view, stack),
 ): HiddenValues {
   const inputs = releases.flatMap(({ origin }) => origin?.inputs ?? []);
+  const earlier = inputs.flatMap((recorded) => recorded.earlier?.groups ?? []);
   const all = [
     ...storedValues(view, stack),
     ...importedValues(storedImports(view, stack)),
-    ...inputs.flatMap(({ stored, imports }) => [
+    ...[...inputs, ...earlier].flatMap(({ stored, imports }) => [
       ...Object.entries(stored),
       ...importedValues(imports),
     ]),
@@ -72,6 +73,8 @@ export function maskedRelease(release: Release, mask: Mask): Release {
           files: [],
           imports: null,
           nextImports: null,
+          earlier: null,
+          builds: null,
         },
       }),
     },

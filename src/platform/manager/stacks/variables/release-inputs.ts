@@ -5,7 +5,7 @@ import type { Release } from "../../../../gen/skep/Release.ts";
 import type { ReleaseInputs } from "../../../../gen/skep/ReleaseInputs.ts";
 import type { ReleaseOrigin } from "../../../../gen/skep/ReleaseOrigin.ts";
 import type { Transaction } from "../../../../store/store-view.ts";
-import { admitOlderRequest } from "./older-versions/clients.ts";
+import { admitOlderRequest, checkNothingRedacted } from "./older-versions/clients.ts";
 import { admitChange, writeChange } from "./stored.ts";
 
 /** Returns the warnings about a release's variables. Throws if they cannot be stored, or if it would undo stored ones. */
@@ -16,6 +16,7 @@ export function admitInputs(
   present: Release | undefined,
 ): string[] {
   const warnings = request.revision ? [] : admitOlderRequest(tx, request, release, present);
+  checkNothingRedacted(tx, request);
   admitChange(tx, changeOf(release));
   return warnings;
 }
@@ -52,7 +53,11 @@ export function withFormerInputs(
   if (origin === null || origin.inputs || inputs === undefined) return origin;
   return {
     ...origin,
-    inputs: { ...inputs, files: inputs.files.filter(({ kind }) => kind !== "compose") },
+    inputs: {
+      ...inputs,
+      earlier: null,
+      files: inputs.files.filter(({ kind }) => kind !== "compose"),
+    },
   };
 }
 

@@ -13,6 +13,7 @@ export function revisionOf(view: StoreView, stack: string): string {
     present?.meta?.createdAt,
     // A request that changes no service replaces these without a new release.
     present?.origin?.inputs?.files.map(({ text }) => text),
+    present?.origin?.inputs?.earlier?.groups.map(({ services }) => services),
     releaseWithCommit(releases)?.origin?.place?.checkout?.ancestors,
     releases.flatMap(({ number, byHand }) => (number >= (present?.number ?? 0) && byHand) || []),
     view.get("variables", stack)?.meta?.version?.index,

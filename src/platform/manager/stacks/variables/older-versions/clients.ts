@@ -1,8 +1,11 @@
+import { hiddenValue } from "../../../../../api/syntax/diff-values.ts";
+import { firstVersion } from "../../../../../api/syntax/older-versions/first-versions.ts";
 import { maskOf } from "../../../../../api/syntax/variables/mask.ts";
 import { type ClusterError, failedPrecondition } from "../../../../../base/errors.ts";
 import type { CreateReleaseRequest } from "../../../../../gen/skep/CreateReleaseRequest.ts";
 import type { Release } from "../../../../../gen/skep/Release.ts";
 import type { ServiceSpec } from "../../../../../gen/skep/ServiceSpec.ts";
+import { fileTables } from "../../../../../manager/common/file-references.ts";
 import type { StoreView } from "../../../../../store/store-view.ts";
 import { hiddenOf } from "../hidden.ts";
 import { stackChanged } from "../revision.ts";
@@ -44,6 +47,22 @@ export function admitOlderRequest(
   const lost = files.length > 0 ? lostNames(view, release, unread) : [];
   if (lost.length > 0) throw refusal(`this client ${fact}, and would undo ${lost.join(", ")}`);
   return [`this deploy ${fact}; \`skep deploy\` does, from version 0.6.0 on`];
+}
+
+/** Throws FAILED_PRECONDITION if a client up to 0.6.0 has filled a redacted variable into a secret or config. */
+export function checkNothingRedacted(view: StoreView, request: CreateReleaseRequest): void {
+  const { basedOn, shell = {} } = request.origin?.inputs ?? {};
+  if (!(basedOn || request.isRollback) || !Object.values(shell).includes(hiddenValue)) return;
+  for (const table of fileTables) {
+    for (const { annotations, data } of request[`${table}s`]) {
+      const name = annotations?.name ?? "";
+      if (!data.includes(hiddenValue) || view.byName(table, name)?.spec?.data.includes(hiddenValue))
+        continue;
+      throw failedPrecondition(
+        `this client would write ${hiddenValue} into the ${table} ${name}; upgrade it to Skep ${firstVersion("service-inputs")} or later`,
+      );
+    }
+  }
 }
 
 // The variables whose values a service or secret has before the release, and not after it.

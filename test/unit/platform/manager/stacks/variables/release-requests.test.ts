@@ -163,9 +163,9 @@ table(
       [web(), { service: [web()] }],
       having({ services: [{ name: "shop_web", dependsOn: [] }] }),
     ],
-    "adds a new service last": [
+    "adopts no other service": [
       [aMounter("shop_api")],
-      having({ services: [{}, {}, { spec: { annotations: { name: "shop_api" } } }] }),
+      having({ services: [{ name: "shop_db" }, { name: "shop_web" }] }),
     ],
     "keeps the stack's secret": [
       [web(), { secret: [{ id: "s", spec: { annotations: { name: "key", labels: ofShop } } }] }],

@@ -36,8 +36,8 @@ table(
       { ...from, Stored: { [name]: "2" }, Changed: [name] },
       [partOf({ ...running, Spec })],
     );
-    return "obstacle" in plan
-      ? plan.obstacle
+    return "blocker" in plan
+      ? plan.blocker
       : [...plan.specs.map(() => "updated"), ...plan.skipped.map(() => "skipped")].join();
   },
   {
@@ -48,9 +48,9 @@ table(
     "needs readable ones": [["colour: red"], /cannot be read/],
     "chooses no profiles": [[used, {}, "COMPOSE_PROFILES"], /chooses which services run/],
     "names no other file": [["env_file: $V.env"], /names another file/],
-    "starts no stopped service": [[used, { Stopped: true }], /is stopped/],
+    "updates a stopped service": [[used, { Stopped: true }], "updated"],
     "updates a tool that runs": [[tool, { ServiceStatus: idle }], "updated"],
-    "skips a stopped tool": [[tool, { ServiceStatus: idle, Stopped: true }], "skipped"],
+    "updates a stopped tool": [[tool, { ServiceStatus: idle, Stopped: true }], "updated"],
     "skips a tool that is a job": [
       [tool, { ServiceStatus: idle, Spec: { Mode: { GlobalJob: {} } } }],
       "skipped",

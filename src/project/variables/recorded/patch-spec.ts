@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
-import { itemKeyIn } from "../../api/specs/flatten-spec.ts";
-import type { ServiceSpecJson } from "../../api/wire/service.ts";
-import { field, isObject } from "../../base/json-field.ts";
-import { byText } from "../../base/lists.ts";
-import { imageOf } from "../plan/resolve-images.ts";
-import type { StackState } from "../specs/stack-state.ts";
-import { isSameReference } from "../values/image-names.ts";
+import { itemKeyIn } from "../../../api/specs/flatten-spec.ts";
+import type { ServiceSpecJson } from "../../../api/wire/service.ts";
+import { field, isObject } from "../../../base/json-field.ts";
+import { byText } from "../../../base/lists.ts";
+import { imageOf } from "../../plan/resolve-images.ts";
+import type { StackState } from "../../specs/stack-state.ts";
+import { isSameReference } from "../../values/image-names.ts";
 
 /** Pure: for each of the `wanted` specs, the running one with what differs from any of the `earlier` drafts. */
 export function patchedSpecs(

@@ -1,10 +1,13 @@
 import { isDeepStrictEqual } from "node:util";
-import { scheduleIn } from "../../api/syntax/service-labels.ts";
-import type { ServiceJson } from "../../api/wire/service.ts";
-import { serviceNameOf } from "../names.ts";
-import type { FileStep, ServiceStep, StackPlan } from "../plan/plan-stack.ts";
-import { fileRequests, networkRequests } from "../specs/stack-objects.ts";
-import type { ChangeReading, Obstacle } from "./read-change.ts";
+import { scheduleIn } from "../../../api/syntax/service-labels.ts";
+import type { ServiceJson } from "../../../api/wire/service.ts";
+import { lastOfEach } from "../../../base/lists.ts";
+import { serviceNameOf } from "../../names.ts";
+import { withOnlyServices } from "../../plan/choose-services.ts";
+import type { FileStep, ServiceStep, StackPlan } from "../../plan/plan-stack.ts";
+import type { StackModel } from "../../schema/stack-model.ts";
+import { fileRequests, networkRequests } from "../../specs/stack-objects.ts";
+import type { Blocker, ChangeReading } from "./read-change.ts";
 
 /** What a change of variables does to a running stack. */
 export interface ChangedPart {
@@ -19,7 +22,7 @@ export function changedPart(
   stack: string,
   plan: StackPlan,
   { before, after, withProfile }: Pick<ChangeReading, "before" | "after" | "withProfile">,
-): ChangedPart | Obstacle {
+): ChangedPart {
   const changedFiles = (kind: "secrets" | "configs") =>
     plan[kind].filter(({ request }) => isNew(request, fileRequests(stack, before[kind])));
   const [secrets, configs] = [changedFiles("secrets"), changedFiles("configs")];
@@ -30,8 +33,6 @@ export function changedPart(
     if (!present || (changes.length === 0 && !usesAny(step, secrets, configs))) continue;
     const key = withProfile.find((one) => serviceNameOf(stack, one) === name);
     if (key !== undefined && wouldRunAgain(present)) skipped.push(key);
-    else if (present.Stopped)
-      return { obstacle: `service ${name} is stopped, and a release would start it` };
     // The leader keeps the dependencies of the release.
     else services.push({ ...step, dependsOn: [] });
   }
@@ -39,6 +40,42 @@ export function changedPart(
     isNew(request, networkRequests(stack, before)),
   );
   return { plan: { ...plan, services, secrets, configs, networks }, skipped };
+}
+
+/**
+ * Pure: one plan for the parts of several groups. `after` is each group's model with the new values. A secret or config
+ * can get only one new version, so its users must agree on the content.
+ */
+export function joinParts(
+  stack: string,
+  parts: readonly { readonly plan: StackPlan; readonly after: StackModel }[],
+): StackPlan | Blocker {
+  const plans = parts.map(({ plan }) => plan);
+  const files = { secrets: [] as FileStep[], configs: [] as FileStep[] };
+  for (const kind of ["secrets", "configs"] as const) {
+    files[kind] = lastOfEach(
+      plans.flatMap((plan) => plan[kind]).reverse(),
+      ({ request }) => request.Name,
+    );
+    const needed = parts.flatMap(({ after }) =>
+      fileRequests(stack, withOnlyServices(after, after.services)[kind]),
+    );
+    const conflict = files[kind].find(({ request }) =>
+      needed.some((other) => other.Name === request.Name && !isDeepStrictEqual(other, request)),
+    );
+    if (conflict)
+      return {
+        blocker: `a partial deploy has left services with different versions of ${conflict.request.Name}`,
+      };
+  }
+  return {
+    ...files,
+    services: plans.flatMap(({ services }) => services),
+    networks: lastOfEach(plans.flatMap(({ networks }) => networks).reverse(), ({ Name }) => Name),
+    imageVolumes: new Map(plans.flatMap(({ imageVolumes }) => [...(imageVolumes ?? [])])),
+    orphans: [],
+    warnings: plans.flatMap(({ warnings }) => warnings),
+  };
 }
 
 function isNew<T>(request: T, earlier: readonly T[]): boolean {
@@ -58,9 +95,8 @@ function usesAny(
 }
 
 // A rollback runs no work again by itself, and its services come without a status.
-function wouldRunAgain({ Spec, Stopped, ServiceStatus }: ServiceJson): boolean {
+function wouldRunAgain({ Spec, ServiceStatus }: ServiceJson): boolean {
   if (ServiceStatus === undefined) return false;
-  if (Stopped) return true;
   if (Spec.Mode.ReplicatedJob ?? Spec.Mode.GlobalJob)
     return scheduleIn(Spec.Labels).cron === undefined;
   const { Condition = "any" } = Spec.TaskTemplate.RestartPolicy ?? {};

@@ -1,0 +1,69 @@
+import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
+import type { ReleaseRequestJson } from "../../api/wire/release.ts";
+import { failedPrecondition, invalidArgument } from "../../base/errors.ts";
+import { scopedName } from "../../project/names.ts";
+import type { BuildOverrides } from "../../project/plan/build-flags.ts";
+import { imageNameOf } from "../../project/plan/plan-builds.ts";
+import type { BuiltStack } from "../../project/plan/resolve-images.ts";
+import type { StackService } from "../../project/schema/stack-model.ts";
+import type { BuildOutcome } from "../../project/variables/recorded/build-records.ts";
+import { parseBuildArgs } from "../build/build-call.ts";
+import type { UpReading } from "../project/read-up.ts";
+
+/** The flags of a deploy that apply to the services that it names, and not to their dependencies. */
+export interface TargetFlags {
+  /** False runs all steps of the builds again. */
+  readonly cache?: boolean;
+  readonly pull?: boolean;
+  readonly buildArg?: readonly string[];
+  readonly renewAnonVolumes?: boolean;
+}
+
+/** Throws INVALID_ARGUMENT. `build` is false for `--no-build`. */
+export function buildOverridesOf(
+  flags: TargetFlags & { readonly build?: boolean },
+): BuildOverrides {
+  const overrides = {
+    ...(flags.cache === false && { no_cache: true }),
+    ...(flags.pull && { pull: true }),
+    ...(flags.buildArg && { args: parseBuildArgs(flags.buildArg) }),
+  };
+  if (flags.build !== false || Object.keys(overrides).length === 0) return overrides;
+  throw invalidArgument("--no-build does not go with --build-arg, --no-cache or --pull");
+}
+
+/** Pure: the fields of the request for `-V`. Throws if the leader might renew the volumes of the `dependencies` too. */
+export function renewalOf(
+  { renewAnonVolumes }: TargetFlags,
+  dependencies: readonly string[],
+  { recordsServiceInputs }: Pick<UpReading, "recordsServiceInputs">,
+): Pick<ReleaseRequestJson, "RenewVolumes" | "Dependencies"> {
+  if (!renewAnonVolumes) return {};
+  if (dependencies.length === 0 || recordsServiceInputs)
+    return { RenewVolumes: true, Dependencies: dependencies };
+  throw failedPrecondition(
+    `a manager before Skep ${firstVersion("service-inputs")} would also renew the volumes of ${dependencies.join(", ")}; add --no-deps, or name those services too`,
+  );
+}
+
+/** Pure: what a deploy has done with the image of each of its services. `targets` are those that the flags apply to. */
+export function buildOutcomeOf(
+  stack: string,
+  { model, images }: BuiltStack,
+  targets: readonly StackService[],
+  { args = {}, isSkipped }: BuildOverrides & { readonly isSkipped: boolean },
+): Pick<BuildOutcome, "built" | "unbuilt"> {
+  const targetImages = targets.map((target) => imageNameOf(stack, target));
+  const built = new Map<string, string[]>();
+  const unbuilt: string[] = [];
+  for (const { name, fields } of model.services) {
+    const [fullName, { image = "" }] = [scopedName(stack, name), fields];
+    if (isSkipped && images.has(image)) unbuilt.push(fullName);
+    else
+      built.set(
+        fullName,
+        images.has(image) && targetImages.includes(image) ? Object.keys(args) : [],
+      );
+  }
+  return { built, unbuilt };
+}

@@ -1,0 +1,73 @@
+import { noContext } from "../../project/meaning/draft.ts";
+import { invalid } from "../../project/values/values.ts";
+import { noInputs } from "../../project/variables/changed-inputs.ts";
+import { inputGroups, releasedServices } from "../../project/variables/recorded/input-groups.ts";
+import { pendingVariables } from "../../project/variables/recorded/pending.ts";
+import { storedNames } from "../../project/variables/stored-files.ts";
+import { mayDeploy } from "../deploy/authorise.ts";
+import { formatAge, parseTime } from "../output/units.ts";
+import { nodesOf } from "../project/read-up.ts";
+import type { ListingFlags, Session } from "../session.ts";
+import { printList } from "../session.ts";
+import { servicesOf } from "../stacks/stack-state.ts";
+import type { Column } from "../text/list.ts";
+import { checkFormat } from "../text/list.ts";
+import { explainOldSwarm } from "./older-versions/refusals.ts";
+
+const columns: readonly Column[] = [
+  ["NAME", "Name"],
+  ["UPDATED", "Updated"],
+  ["BY", "User"],
+  ["FILES", "Files"],
+  ["PENDING", "Pending"],
+  ["UPDATED AT", "UpdatedAt", "hidden"],
+];
+
+/** Runs `skep env ls`. */
+export async function listVariables(
+  session: Session,
+  findStack: () => Promise<string>,
+  flags: ListingFlags,
+): Promise<void> {
+  checkFormat(flags.format);
+  const starts = (flags.filter ?? ["name="]).map((text) => {
+    if (!text.startsWith("name=")) throw invalid("--filter", text, "key=value with the key name");
+    return text.slice("name=".length);
+  });
+  const stack = await findStack();
+  const variables = await session.client.variables.list(stack).catch(explainOldSwarm);
+  const pending = flags.quiet ? new Map<string, string[]>() : await readPending(session, stack);
+  const rows = variables
+    .filter(({ Name }) => starts.some((start) => Name.startsWith(start)))
+    .map(({ Name, UpdatedAt, User, Files = [] }) => [
+      Name,
+      formatAge(session.now() - parseTime(UpdatedAt)),
+      User,
+      Files.join(", "),
+      pending.get(Name)?.join(", ") ?? "",
+      UpdatedAt,
+    ]);
+  printList(session, columns, rows, flags);
+  for (const [name, services] of pending)
+    if (!variables.some(({ Name }) => Name === name))
+      session.warn(`${name} is no longer stored, which is pending for ${services.join(", ")}`);
+}
+
+async function readPending(session: Session, stack: string): Promise<Map<string, string[]>> {
+  // Only the stack's deployers get the inputs of its release.
+  if (!(await mayDeploy(session, stack))) return new Map();
+  const [values, releases, all, nodes] = await Promise.all([
+    session.client.variables.values(stack),
+    session.client.releases.list(stack),
+    servicesOf(session, stack),
+    nodesOf(session),
+  ]);
+  const present = releasedServices(releases, all).map(({ Spec }) => Spec);
+  if (present.length === 0)
+    return new Map(storedNames(values).map((name) => [name, ["first deploy"]]));
+  const groups = inputGroups(
+    values.Inputs ?? noInputs,
+    present.map(({ Name }) => Name),
+  );
+  return pendingVariables(groups, values, { ...noContext, ...nodes, stack, present });
+}

@@ -1,0 +1,61 @@
+import { failedPrecondition } from "../../base/errors.ts";
+import type { BuildFields } from "../schema/decode-service.ts";
+import type { StackModel, StackService } from "../schema/stack-model.ts";
+import type { RunningStack } from "./check-project.ts";
+import { imageNameOf, isBuilderOf, withImageNames } from "./plan-builds.ts";
+import type { BuiltImage, BuiltStack } from "./resolve-images.ts";
+
+/** What `--no-cache`, `--pull` and `--build-arg` add to builds. */
+export type BuildOverrides = Pick<BuildFields, "no_cache" | "pull" | "args">;
+
+/** Pure: the model in which the builds that make the images of the `targets` have the overrides. */
+export function withBuildOverrides(
+  stack: string,
+  model: StackModel,
+  targets: readonly StackService[],
+  overrides: BuildOverrides,
+): StackModel {
+  const images = targets.map((target) => imageNameOf(stack, target));
+  const services = model.services.map((service) => {
+    const { build } = service;
+    if (!images.some((image) => isBuilderOf(stack, service, image))) return service;
+    return {
+      ...service,
+      build: { ...build, ...overrides, args: { ...build?.args, ...overrides.args } },
+    };
+  });
+  return { ...model, services };
+}
+
+/**
+ * Pure: the images for `--no-build`, which are those that the stack has built last. A name with a repository, which the
+ * stack has not built, is left to its registry. Throws FAILED_PRECONDITION for any other, which may be another stack's.
+ */
+export function withoutBuilds(
+  { stack, services, releases }: RunningStack,
+  chosen: StackModel,
+  whole: StackModel,
+): BuiltStack & { readonly adminWarnings: string[] } {
+  const model = withImageNames(stack, chosen);
+  const steps = releases.find(({ State }) => State === "deployed")?.Services ?? [];
+  const images = new Map<string, BuiltImage>();
+  const warnings: string[] = [];
+  for (const name of new Set(model.services.map(({ fields }) => fields.image ?? ""))) {
+    if (!whole.services.some((service) => isBuilderOf(stack, service, name))) continue;
+    const hasRepository = name.includes("/");
+    const step = steps.find(
+      ({ Image, IsBuilt }) => Image.startsWith(`${name}@`) && (IsBuilt || !hasRepository),
+    );
+    if (step === undefined && hasRepository) continue;
+    if (step === undefined)
+      throw failedPrecondition(
+        `stack ${stack} has not built the image ${name} yet; deploy without --no-build`,
+      );
+    const running = services.find(({ Spec }) => Spec.Name === step.Name)?.Spec;
+    const architecture = running?.TaskTemplate.Placement?.Platforms?.[0]?.Architecture ?? "";
+    images.set(name, { id: step.Image.slice(name.length + 1), key: "", architecture });
+    if (step.IsDeployersBuild)
+      warnings.push(`--no-build keeps the image ${name}, which a deployer has built`);
+  }
+  return { model, images, adminWarnings: warnings };
+}

@@ -1,0 +1,110 @@
+import { createHash } from "node:crypto";
+import { secretsVersionArgument } from "../../../api/syntax/variables/build-secrets.ts";
+import type { BuildRecordsJson, ValuesJson } from "../../../api/wire/variables.ts";
+import { byText } from "../../../base/lists.ts";
+import type { StackModel, StackService } from "../../schema/stack-model.ts";
+import { differingNames } from "../changed-inputs.ts";
+import type { CheckoutReading } from "../read-checkout.ts";
+import { storedNames } from "../stored-files.ts";
+import type { InputGroups } from "./input-groups.ts";
+import { withStoredValues } from "./input-groups.ts";
+import { pendingVariables } from "./pending.ts";
+import { buildPart, hasComposeFiles, replay } from "./replay.ts";
+
+/** A deploy's reading of its checkout, beside what the stack has recorded. */
+export interface Redeploy {
+  readonly reading: Pick<CheckoutReading, "model" | "inputs" | "context" | "variables" | "asked">;
+  /** Those of the present release. Before the first one, there is one group without services. */
+  readonly groups: InputGroups;
+}
+
+/**
+ * Pure: by variable, the versions of the build secrets. Only `skep env` changes a version, because a token from the shell
+ * or from a private file differs between checkouts, and must not cause a build.
+ */
+export function secretVersions({ reading, groups }: Redeploy): ValuesJson {
+  const { model, inputs, context, variables } = reading;
+  const versions = { ...groups[0].inputs.Builds?.SecretVersions };
+  const names = [
+    ...new Set(model.services.flatMap((service) => secretVariables(model, service))),
+  ].filter((name) => !Object.hasOwn(inputs.Shell, name));
+  const stored = storedNames(inputs);
+  for (const { inputs: former } of names.length > 0 ? groups : []) {
+    const today = withStoredValues(context.stack, former, inputs);
+    const differing = differingNames(former, today);
+    // A line of `.env` may put the secret together from other variables.
+    const [before, after] = (
+      differing.length > 0 && hasComposeFiles(former) ? [former, today] : []
+    ).map((recorded) => replay(recorded, context).variables);
+    const hasChanged = (name: string) =>
+      differing.includes(name) ||
+      before?.(name) !== after?.(name) ||
+      (stored.includes(name) && Object.hasOwn(former.Shell, name));
+    for (const name of names.filter(hasChanged))
+      versions[name] = shortDigest(`${context.stack} ${variables(name)}`);
+  }
+  return versions;
+}
+
+/** Pure: the model whose builds have the versions of their secrets in their keys. Without a record of these, they skip the cache. */
+export function withSecretVersions(
+  model: StackModel,
+  versions: ValuesJson,
+  isRecorded: boolean,
+): StackModel {
+  const services = model.services.map((service) => {
+    const { build } = service;
+    const version = secretVariables(model, service)
+      .flatMap((name) => versions[name] ?? [])
+      .join(".");
+    if (version === "") return service;
+    const change = isRecorded
+      ? { args: { ...build?.args, [secretsVersionArgument]: version } }
+      : { no_cache: true };
+    return { ...service, build: { ...build, ...change } };
+  });
+  return { ...model, services };
+}
+
+/** What a deploy does with the images that the project builds. Services have their full names. */
+export interface BuildOutcome {
+  readonly secretVersions: ValuesJson;
+  /** The deployed services that keep their image because of `--no-build`. */
+  readonly unbuilt: readonly string[];
+  /** All other deployed services, each with the names that `--build-arg` has set for it. */
+  readonly built: ReadonlyMap<string, readonly string[]>;
+}
+
+/** Pure: what the new release records of its builds; undefined if there is nothing to say. */
+export function buildRecords(
+  { reading, groups }: Redeploy,
+  outcome: BuildOutcome,
+): BuildRecordsJson | undefined {
+  const { secretVersions: SecretVersions, unbuilt, built } = outcome;
+  const former = new Map(groups[0].inputs.Builds?.Services.map((record) => [record.Name, record]));
+  const pending =
+    unbuilt.length > 0
+      ? [...pendingVariables(groups, reading.inputs, reading.context, buildPart)]
+      : [];
+  const names = new Set([...groups.flatMap(({ services }) => services), ...built.keys()]);
+  const Services = [...names].sort(byText).flatMap((Name) => {
+    const record = built.has(Name) ? undefined : former.get(Name);
+    const Arguments = built.get(Name) ?? record?.Arguments ?? [];
+    const Pending = unbuilt.includes(Name)
+      ? pending.flatMap(([name, services]) => (services.includes(Name) ? name : []))
+      : (record?.Pending ?? []);
+    return Arguments.length + Pending.length > 0 ? { Name, Arguments, Pending } : [];
+  });
+  return Services.length + Object.keys(SecretVersions).length > 0
+    ? { SecretVersions, Services }
+    : undefined;
+}
+
+/** Pure: the variables that the service's build gets as secrets. */
+export function secretVariables({ secrets }: StackModel, { build }: StackService): string[] {
+  return (build?.secrets ?? []).flatMap(({ source = "" }) => secrets[source]?.environment ?? []);
+}
+
+function shortDigest(text: string): string {
+  return createHash("sha256").update(text).digest("hex").slice(0, 8);
+}

@@ -1,0 +1,59 @@
+import type { ReleaseJson } from "../../../api/wire/release.ts";
+import type { ServiceJson } from "../../../api/wire/service.ts";
+import type { InputsJson, StoredJson } from "../../../api/wire/variables.ts";
+import { differingNames, settledInputs } from "../changed-inputs.ts";
+
+/** Services that were deployed from the same inputs. */
+export interface InputGroup {
+  /** Full names. */
+  readonly services: readonly string[];
+  readonly inputs: InputsJson;
+}
+
+/** The group of the last deploy, followed by those of the services that it has left out. */
+export type InputGroups = readonly [InputGroup, ...InputGroup[]];
+
+/** Pure: groups the services of a release by their inputs. */
+export function inputGroups(
+  { Earlier = [], ...last }: InputsJson,
+  members: readonly string[],
+): InputGroups {
+  const earlier = Earlier.map(({ Services, Imports, ...own }) => ({
+    services: Services.filter((name) => members.includes(name)),
+    inputs: { ...last, ...own, Imports },
+  })).filter(({ services }) => services.length > 0);
+  const leftOut = new Set(earlier.flatMap(({ services }) => services));
+  return [{ services: members.filter((name) => !leftOut.has(name)), inputs: last }, ...earlier];
+}
+
+/** Pure: the reverse of `inputGroups`. */
+export function joinGroups(last: InputsJson, earlier: readonly InputGroup[]): InputsJson {
+  const Earlier = earlier.flatMap(
+    ({ services, inputs: { Stored, Imports, Shell, Folder, Profiles, Files } }) =>
+      services.length === 0
+        ? []
+        : { Services: services, Stored, Imports, Shell, Folder, Profiles, Files },
+  );
+  return { ...last, Earlier };
+}
+
+/** Pure: the services that the present release has. Others may have come by `stack deploy`. */
+export function releasedServices(
+  releases: readonly ReleaseJson[],
+  services: readonly ServiceJson[],
+): ServiceJson[] {
+  const steps = releases.find(({ State }) => State === "deployed")?.Services ?? [];
+  return services.filter(({ Spec }) =>
+    steps.some(({ Name, Action }) => Name === Spec.Name && Action !== "remove"),
+  );
+}
+
+/** Pure: the inputs with the variables that are stored today. */
+export function withStoredValues(
+  stack: string,
+  inputs: InputsJson,
+  { Stored, Imports }: StoredJson,
+): InputsJson {
+  const current = { ...inputs, Stored, Imports };
+  return settledInputs(stack, current, differingNames(inputs, current));
+}

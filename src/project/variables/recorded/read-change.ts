@@ -1,0 +1,191 @@
+import { isDeepStrictEqual } from "node:util";
+import { hiddenValue } from "../../../api/syntax/diff-values.ts";
+import { isRedacted } from "../../../api/syntax/variables/redacted.ts";
+import type { InputsJson } from "../../../api/wire/variables.ts";
+import { type UpContext } from "../../meaning/draft.ts";
+import { scopedName } from "../../names.ts";
+import { withOnlyServices } from "../../plan/choose-services.ts";
+import { releasedText } from "../../plan/release-request.ts";
+import { problemLine } from "../../problems.ts";
+import type { StackModel } from "../../schema/stack-model.ts";
+import { differingNames } from "../changed-inputs.ts";
+import { type Reading } from "../read-inputs.ts";
+import { overridesOf } from "../stored-files.ts";
+import type { InputGroup } from "./input-groups.ts";
+import type { ServicePart } from "./replay.ts";
+import {
+  buildPart,
+  differingServices,
+  hasComposeFiles,
+  replay,
+  replayContext,
+  withProbeValues,
+} from "./replay.ts";
+
+/** Why only a deploy from a checkout can apply a change. */
+export interface Blocker {
+  readonly blocker: string;
+}
+
+/** The recorded files of a group of services, read with different variables. The models have only those services. */
+export interface ChangeReading {
+  readonly before: StackModel;
+  readonly after: StackModel;
+  /** It differs from `after` wherever the files use a variable that was set. */
+  readonly probe: StackModel;
+  /** The whole project with the new values, as a release shows it. */
+  readonly compose: string;
+  /** The keys of the services that have a profile. */
+  readonly withProfile: readonly string[];
+  /** The variables that were set, and that neither the files nor a service take. */
+  readonly unused: readonly string[];
+  /** Those that the files cause only with the new values. */
+  readonly warnings: readonly string[];
+}
+
+/** Pure: throws the errors that the new values cause in the files. */
+export function readChange(
+  group: InputGroup,
+  to: InputsJson,
+  given: UpContext,
+): ChangeReading | Blocker {
+  const [{ inputs: from, services }, { stack }] = [group, given];
+  if (!hasComposeFiles(from)) return { blocker: "the release has not recorded its compose files" };
+  if (differingNames(from, to).includes("COMPOSE_PROFILES"))
+    return { blocker: "COMPOSE_PROFILES chooses which services run" };
+  const context = replayContext(group, given);
+  const [before, after] = [replay(from, context), replay(to, context)];
+  if (before.problems.errors.length > 0)
+    return { blocker: "the recorded compose files cannot be read by themselves" };
+  if (
+    after.problems.errors.some(({ kind }) => kind === "missing-file") ||
+    [...after.missing].some((path) => !before.missing.has(path))
+  )
+    return { blocker: "the change names another file of the project" };
+  after.problems.check();
+  const unrecordedPart = (other: StackModel) =>
+    partOfCheckout(stack, services, [other, after.model]) ??
+    redactedPart(to, groupModel(stack, services, other), groupModel(stack, services, after.model));
+  const part = unrecordedPart(before.model);
+  if (part !== undefined) return { blocker: `the change concerns ${part}` };
+  const probe = probeOf(to, after, context);
+  const known = before.problems.warnings.map(problemLine);
+  return {
+    before: groupModel(stack, services, before.model),
+    after: groupModel(stack, services, after.model),
+    probe: groupModel(stack, services, probe && !unrecordedPart(probe) ? probe : after.model),
+    compose: releasedText(after.model),
+    withProfile: context.named,
+    unused: unusedNames(stack, to, after),
+    warnings: after.problems.warnings.map(problemLine).filter((text) => !known.includes(text)),
+  };
+}
+
+/** Pure: whether both models have the same mounts, and define their volumes alike. */
+export function haveSameMounts(a: StackModel, b: StackModel): boolean {
+  const mountsOf = ({ services, volumes, backup }: StackModel) => [
+    new Map(services.map(({ name, fields }) => [name, fields.volumes])),
+    volumes,
+    backup,
+  ];
+  return isDeepStrictEqual(mountsOf(a), mountsOf(b));
+}
+
+// It also has the secrets and configs that no service of the project uses, because others may.
+function groupModel(stack: string, names: readonly string[], model: StackModel): StackModel {
+  const own = withOnlyServices(
+    model,
+    model.services.filter(({ name }) => names.includes(scopedName(stack, name))),
+  );
+  const used = withOnlyServices(model, model.services);
+  const filesOf = (kind: "secrets" | "configs") =>
+    Object.fromEntries(
+      Object.entries(model[kind]).filter(([key]) => own[kind][key] || !used[kind][key]),
+    );
+  return { ...own, secrets: filesOf("secrets"), configs: filesOf("configs") };
+}
+
+function unusedNames(stack: string, to: InputsJson, { asked, model }: Reading): string[] {
+  return Object.entries(overridesOf(to, stack)).flatMap(([name, value]) => {
+    const isUsed =
+      asked.has(name) || model.services.some(({ fields }) => fields.environment?.[name] === value);
+    return to.Changed.includes(name) && !isUsed ? name : [];
+  });
+}
+
+// A variable may be set to the value that it has, while its field was changed by hand. Another value shows which fields
+// use it.
+function probeOf(
+  to: InputsJson,
+  { asked, model }: Reading,
+  context: UpContext,
+): StackModel | undefined {
+  const names = to.Changed.filter((name) => Object.hasOwn(to.Stored, name) && asked.has(name));
+  if (names.length === 0) return undefined;
+  const probe = replay(withProbeValues(to, names), context);
+  return probe.problems.errors.length === 0 && haveSameMounts(probe.model, model)
+    ? probe.model
+    : undefined;
+}
+
+// Whatever changes is written anew, and so must not contain the placeholder of a redacted variable.
+function redactedPart(
+  { Shell }: InputsJson,
+  before: StackModel,
+  after: StackModel,
+): string | undefined {
+  const names = Object.keys(Shell).filter((name) => isRedacted(Shell[name]));
+  if (names.length === 0) return undefined;
+  const old = objectTexts(before);
+  const found = [...objectTexts(after)].find(
+    ([title, text]) => text.includes(hiddenValue) && text !== old.get(title),
+  );
+  return found && `${found[0]}, which also needs ${names.join(" or ")} from the shell`;
+}
+
+function objectTexts(model: StackModel): Map<string, string> {
+  const texts = new Map(
+    model.services.map(({ name, fields }) => [
+      `service ${name}`,
+      JSON.stringify({ ...fields, build: null }),
+    ]),
+  );
+  for (const noun of ["secret", "config"] as const)
+    for (const [key, { data, ...fields }] of Object.entries(model[`${noun}s`]))
+      texts.set(`the ${noun} ${key}`, `${JSON.stringify(fields)}${data}`);
+  for (const noun of ["volume", "network"] as const)
+    for (const [key, fields] of Object.entries(model[`${noun}s`]))
+      texts.set(`the ${noun} ${key}`, JSON.stringify(fields));
+  return texts;
+}
+
+// A release does not record the project's sources, mounted files and files of secrets.
+function partOfCheckout(
+  stack: string,
+  services: readonly string[],
+  models: readonly [StackModel, StackModel],
+): string | undefined {
+  const differs = (part: (model: StackModel) => unknown) =>
+    !isDeepStrictEqual(part(models[0]), part(models[1]));
+  const firstWith = (part: ServicePart) =>
+    differingServices(stack, services, models, part)[0]?.slice(scopedName(stack, "").length);
+  if (differs((model) => new Set(model.services.map(({ name }) => name))))
+    return "which services run";
+  const [built, mounting] = [firstWith(buildPart), firstWith(projectMounts)];
+  if (built) return `the build of service ${built}`;
+  if (mounting) return `the project's files that service ${mounting} mounts`;
+  const kind = (["secrets", "configs"] as const).find((section) =>
+    differs((model) =>
+      Object.entries(groupModel(stack, services, model)[section]).filter(([, { file }]) => file),
+    ),
+  );
+  return kind && `the files of the stack's ${kind}`;
+}
+
+const projectMounts: ServicePart = (_stack, { paths }, { fields }) =>
+  (fields.volumes ?? []).flatMap((mount) => {
+    const { source = "" } = mount;
+    const choice = paths?.choices.get(source);
+    const isOfClient = paths?.own.includes(source) || paths?.inHome.has(source) || choice;
+    return isOfClient ? { mount, choice } : [];
+  });

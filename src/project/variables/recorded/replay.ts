@@ -1,0 +1,110 @@
+import { resolve } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { hiddenValue } from "../../../api/syntax/diff-values.ts";
+import type { Redacted } from "../../../api/syntax/variables/redacted.ts";
+import { isRedacted } from "../../../api/syntax/variables/redacted.ts";
+import type { InputsJson } from "../../../api/wire/variables.ts";
+import type { UpContext } from "../../meaning/draft.ts";
+import { scopedName, serviceNameOf } from "../../names.ts";
+import { withOnlyServices } from "../../plan/choose-services.ts";
+import { withBuilders } from "../../plan/plan-builds.ts";
+import type { StackModel, StackService } from "../../schema/stack-model.ts";
+import { dotenvsOf } from "../env-texts.ts";
+import { type Reading, readInputs } from "../read-inputs.ts";
+import type { InputGroup } from "./input-groups.ts";
+
+export function hasComposeFiles({ Files }: InputsJson): boolean {
+  return Files.some(({ Kind }) => Kind === "compose");
+}
+
+/** Pure: the context in which the group's services are active. Its `named` are those that have a profile. */
+export function replayContext({ inputs, services }: InputGroup, given: UpContext): UpContext {
+  const { up } = replay(inputs, { ...given, profiles: [], named: [] }).model;
+  const named = [...(up?.inactive.keys() ?? [])].filter((key) =>
+    services.includes(serviceNameOf(given.stack, key)),
+  );
+  return { ...given, profiles: inputs.Profiles, named };
+}
+
+/**
+ * Pure: reads a project from its recorded inputs. Redacted variables and the files of secrets get placeholders, so the
+ * result is only fit for comparisons. `readChange` makes sure that no difference contains a placeholder.
+ */
+export function replay(inputs: InputsJson, context: UpContext): Reading {
+  const { Files, Folder: folder, Shell } = inputs;
+  const ofKind = (kind: string) =>
+    Files.filter(({ Kind }) => Kind === kind).map(({ Path, Text }) => ({ file: Path, text: Text }));
+  const shell = new Map<string, string | Redacted>(
+    Object.entries({ ...Shell, COMPOSE_PROJECT_NAME: context.stack }),
+  );
+  const dotenvs = dotenvsOf(Files);
+  const source = {
+    folder,
+    sources: ofKind("compose"),
+    envFiles: (dotenvs.length > 0 ? dotenvs : [{ Path: ".env", Text: "" }]).map(
+      ({ Path, Text }) => ({ file: resolve(folder, Path), text: Text }),
+    ),
+    otherFiles: Files,
+    shell(name: string) {
+      const value = shell.get(name);
+      return isRedacted(value) ? hiddenValue : value;
+    },
+    readBytes: (path: string) => Buffer.from(path),
+    readText: (path: string, isEnv: boolean) =>
+      ofKind(isEnv ? "env" : "other").find(({ file }) => resolve(folder, file) === path)?.text,
+  };
+  return readInputs(source, inputs, context, true);
+}
+
+/** A part of a model that belongs to one service. */
+export type ServicePart = (stack: string, model: StackModel, service: StackService) => unknown;
+
+/** Pure: all in the files that decides the service's image, if the project builds it. */
+export const buildPart: ServicePart = (stack, model, service) =>
+  withBuilders(stack, [service], model).flatMap(({ build, fields }) =>
+    build
+      ? [
+          build,
+          fields.image,
+          service.fields.image,
+          build.secrets?.map(({ source = "" }) => model.secrets[source]),
+        ]
+      : [],
+  );
+
+/** Pure: the service's fields, with the definitions of its secrets, configs, volumes and networks. */
+export const runtimePart: ServicePart = (_stack, model, { build: _, ...service }) => {
+  const { secrets, configs } = withOnlyServices(model, [service]);
+  const { volumes = [], networks = {} } = service.fields;
+  return [
+    { ...service.fields, build: null },
+    secrets,
+    configs,
+    volumes.map(({ source = "" }) => model.volumes[source]),
+    [...Object.keys(networks), "default"].map((key) => model.networks[key]),
+  ];
+};
+
+export const wholeService: ServicePart = (...given) => [buildPart(...given), runtimePart(...given)];
+
+/** Pure: those of the services, by their full names, whose `part` differs between two models. */
+export function differingServices(
+  stack: string,
+  names: readonly string[],
+  models: readonly [StackModel, StackModel],
+  part: ServicePart,
+): string[] {
+  return names.filter((fullName) => {
+    const [before, after] = models.map((model) => {
+      const service = model.services.find(({ name }) => scopedName(stack, name) === fullName);
+      return service && part(stack, model, service);
+    });
+    return !isDeepStrictEqual(before, after);
+  });
+}
+
+/** Pure: inputs with other values for these variables, which shows what uses them. A number is valid in most fields. */
+export function withProbeValues(inputs: InputsJson, names: readonly string[]): InputsJson {
+  const others = names.map((name) => [name, inputs.Stored[name] === "7" ? "8" : "7"]);
+  return { ...inputs, Stored: { ...inputs.Stored, ...Object.fromEntries(others) } };
+}

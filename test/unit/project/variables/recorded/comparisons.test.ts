@@ -1,0 +1,147 @@
+import { noContext } from "../../../../../src/project/meaning/draft.ts";
+import { readCheckout } from "../../../../../src/project/variables/read-checkout.ts";
+import { secretVersions } from "../../../../../src/project/variables/recorded/build-records.ts";
+import {
+  changedComposeFiles,
+  changedVariableSources,
+} from "../../../../../src/project/variables/recorded/changed-sources.ts";
+import { type InputGroups } from "../../../../../src/project/variables/recorded/input-groups.ts";
+import { pendingVariables } from "../../../../../src/project/variables/recorded/pending.ts";
+import { table } from "../../../../support/tables.ts";
+
+const compose = `
+services:
+  web: { image: "web:$TAG", environment: [DB] }
+  api: { build: { context: ., secrets: [key] }, environment: [LEVEL] }
+secrets: { key: { environment: KEY } }`;
+const context = { ...noContext, stack: "s" };
+const services = ["s_web", "s_api"];
+
+interface Sources {
+  readonly shell?: Record<string, string>;
+  readonly stored?: Record<string, string>;
+  readonly envFile?: readonly [path: string, text: string];
+}
+
+function read({ shell = {}, stored = {}, envFile: [path, text] = [".env", ""] }: Sources) {
+  const checkout = {
+    sources: [{ file: "compose.yaml", text: compose }],
+    folder: "/p",
+    folderInRepository: "",
+    owner: "me",
+    lacksDotenv: false,
+    envFiles: [{ file: `/p/${path}`, text: `TAG=1\nKEY=k\n${text}` }],
+    shell: (name: string) => shell[name],
+    readBytes: () => undefined,
+    readText: () => undefined,
+  };
+  return readCheckout(checkout, { Stored: stored, Release: 0, Hidden: [] }, () => context);
+}
+
+function groupsOf(deployed: Sources): InputGroups {
+  return [{ services, inputs: read(deployed).inputs }];
+}
+
+table(
+  "the guard, of the sources of variables,",
+  ([last, now, deployed = services]: [Sources, Sources, string[]?]) =>
+    changedVariableSources({ reading: read(now), groups: groupsOf(last) }, deployed, () => false)
+      .map(({ text }) => text)
+      .join(),
+  {
+    "names a forgotten env file": [
+      [{ envFile: ["prod.env", "DB=a"] }, { envFile: [".env", "DB=b"] }],
+      /^takes DB from \.env, which the last one took from prod\.env/,
+    ],
+    "names a variable that only CI has": [[{ shell: { DB: "a" } }, {}], /^has no value for DB/],
+    "names a shell that overrides a file": [
+      [{ envFile: [".env", "DB=a"] }, { shell: { DB: "b" } }],
+      /^takes DB from the shell/,
+    ],
+    "passes an edited file": [[{ envFile: [".env", "DB=a"] }, { envFile: [".env", "DB=b"] }], ""],
+    "passes a new value from the shell": [[{ shell: { TAG: "2" } }, { shell: { TAG: "3" } }], ""],
+    "passes a shell that overrides no value": [[{}, { shell: { DB: "a" } }], ""],
+    "passes the same value from elsewhere": [
+      [{ shell: { DB: "a" } }, { envFile: [".env", "DB=a"] }],
+      "",
+    ],
+    "passes what `skep env` has stored since": [
+      [{ shell: { DB: "a" } }, { stored: { DB: "b" } }],
+      "",
+    ],
+    "passes a variable of a service that is left out": [
+      [{ shell: { TAG: "2" } }, {}, ["s_api"]],
+      "",
+    ],
+    "passes a build's token": [[{ shell: { KEY: "token" } }, {}], ""],
+    "passes temporary files": [
+      [{ envFile: ["../t1", "DB=a"] }, { envFile: ["../t2", "DB=b"] }],
+      "",
+    ],
+  },
+);
+
+table(
+  "the guard, of compose files,",
+  ([last, now, existing = last]: [string[], string[], string[]?]) =>
+    changedComposeFiles({ Files: last }, { Files: now }, (path) => existing.includes(path)).length,
+  {
+    "passes the same": [
+      [
+        ["a", "b"],
+        ["a", "b"],
+      ],
+      0,
+    ],
+    "passes a renamed one": [[["a"], ["b"], ["b"]], 0],
+    "passes a release that names none": [[[], ["a"]], 0],
+    "names a forgotten one": [[["a", "b"], ["a"]], 1],
+    "names one that this checkout lacks": [[["a", "b"], ["a"], ["a"]], 1],
+    "names a further one": [[["a"], ["a", "b"]], 1],
+    "names another order": [
+      [
+        ["a", "b"],
+        ["b", "a"],
+      ],
+      1,
+    ],
+  },
+);
+
+table(
+  "pending variables",
+  ([deployed, Stored]: [Sources, Record<string, string>]) =>
+    Object.fromEntries(pendingVariables(groupsOf(deployed), { Stored }, context)),
+  {
+    "are none after a deploy": [[{ stored: { DB: "a" } }, { DB: "a" }], {}],
+    "are each for their own services": [
+      [{}, { DB: "a", KEY: "b", OTHER: "c" }],
+      { DB: ["s_web"], KEY: ["s_api"] },
+    ],
+    "are not those that a file gave already": [[{}, { TAG: "1", DB: "a" }], { DB: ["s_web"] }],
+    "include those that a shell has overridden": [
+      [{ stored: { DB: "a" }, shell: { DB: "b" } }, { DB: "a" }],
+      { DB: ["s_web"] },
+    ],
+    "include removed ones": [[{ stored: { LEVEL: "a" } }, {}], { LEVEL: ["s_api"] }],
+  },
+);
+
+table(
+  "a build secret gets a version",
+  ([last, now]: [Sources, Sources]) =>
+    "KEY" in secretVersions({ reading: read(now), groups: groupsOf(last) }),
+  {
+    "when its stored value changes": [[{}, { stored: { KEY: "new" } }], true],
+    "when a stored part of it changes": [
+      [
+        { envFile: [".env", "KEY=x$PART"] },
+        { envFile: [".env", "KEY=x$PART"], stored: { PART: "b" } },
+      ],
+      true,
+    ],
+    "not when the value that it has is stored": [[{}, { stored: { KEY: "k" } }], false],
+    "not from the shell": [[{ shell: { KEY: "job1" } }, { shell: { KEY: "job2" } }], false],
+    "not from a private file": [[{}, { envFile: [".env", "KEY=mine"] }], false],
+  },
+);
