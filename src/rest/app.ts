@@ -16,7 +16,13 @@ import { DockerDeploys } from "./docker-deploys.ts";
 import { ExecRegistry } from "./exec-registry.ts";
 import { journaled } from "./history/journal/record-request.ts";
 import { apiVersionMax, apiVersionText, splitVersion } from "./http/api-version.ts";
-import { clusterCall, fromLocal, HttpError, notManagerError } from "./http/http-error.ts";
+import {
+  clusterCall,
+  FindingsError,
+  fromLocal,
+  HttpError,
+  notManagerError,
+} from "./http/http-error.ts";
 import { type Reply, withWarnings } from "./http/reply.ts";
 import type { RestContext, RestRequest, Route } from "./http/request.ts";
 import { Router } from "./http/router.ts";
@@ -172,6 +178,10 @@ export class RestApp {
     if (isServerError) this.#context.log.warn(fields, "request failed");
     else this.#context.log.debug(fields, "request refused");
     const headers = shown.reason === undefined ? {} : { [reasonHeader]: shown.reason };
-    return { kind: "json", status: shown.status, body: { message: shown.message }, headers };
+    const body = {
+      message: shown.message,
+      ...(shown instanceof FindingsError && { Findings: shown.findings }),
+    };
+    return { kind: "json", status: shown.status, body, headers };
   }
 }

@@ -50,6 +50,7 @@ const rules: Record<string, Rule> = {
   "ReleaseInputs.imports": { feature: "env-files" },
   "ReleaseInputs.nextImports": { feature: "env-files" },
   "ReleaseInputs.preview": { ifLost: "the preview is deployed like any stack, as with 0.5.0" },
+  "SiteCertificate.defect": { ifLost: "a faulty renewal is no problem, as with 0.6.0" },
   "StackVariables.imports": { feature: "env-files" },
   "ReleaseStep.isNotBack": { ifLost: "a rollback without a number goes one release further back" },
   "ReleaseStep.keepsImage": { ifLost: "the failed deploy does not name the database" },

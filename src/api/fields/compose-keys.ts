@@ -54,6 +54,6 @@ export const composeKeys = table({
   ),
   "x-skep-backup": applied("backups for all volumes of the file"),
   "x-skep-mounts": applied("what `skep deploy` makes of mounts such as `./data`"),
-  "x-skep-on-undo": applied("what `skep deploy` does if it would undo the work of others"),
+  "x-skep-on-undo": applied("what a command does if the change guard finds a loss"),
   models: refused("run the model's server as a service"),
 });

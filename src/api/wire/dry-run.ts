@@ -1,3 +1,5 @@
+import type { GuardFindingJson } from "./guard.ts";
+
 /** The predicted result for one service. */
 export interface DryRunServiceJson {
   Name: string;
@@ -17,4 +19,6 @@ export interface DryRunResponseJson {
   Services: DryRunServiceJson[];
   /** Names of secrets that exist with different data. */
   ChangedSecrets: string[];
+  /** Absent if there are none, and with older managers. */
+  Findings?: GuardFindingJson[];
 }

@@ -1,3 +1,4 @@
+import type { GuardFindingJson } from "./guard.ts";
 import type { ServiceSpecJson } from "./service.ts";
 import type { InputsJson } from "./variables.ts";
 
@@ -207,6 +208,8 @@ export interface ReleaseCreatedJson {
   readonly Warnings: readonly string[];
   /** The warnings which say that a service no longer finds its data. */
   readonly DataChanges?: readonly string[];
+  /** Unless the request has the guard header, their texts are among the warnings too. */
+  readonly Findings?: readonly GuardFindingJson[];
   /** In a rollback: a database keeps its image, although the earlier release had another one. */
   readonly SkipsDowngrade?: boolean;
   /** In the dry run of a rollback: what the earlier release was made from. */

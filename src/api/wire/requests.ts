@@ -48,5 +48,7 @@ interface Process extends Record<"AttachStdin" | "Tty", boolean> {
 export interface DryRunJson {
   Services: readonly (ServiceSpecJson | undefined)[];
   RemovedServices: readonly string[];
+  /** By their names. */
+  StoppedServices?: readonly string[];
   Secrets: readonly FileSpecJson[];
 }

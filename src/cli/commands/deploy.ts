@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { withGuardFlags } from "../checkout/undo-guard.ts";
+import { withDropFlag } from "../checkout/undo-guard.ts";
 import { diffSession } from "../deploy/diff-json.ts";
 import { type DeployFlags, deploy } from "../deploy/pipeline.ts";
 import { withPruneFlag, withReleaseFlags } from "../deploy/submit.ts";
@@ -12,7 +12,7 @@ export function addDeployCommand(program: Command, open: OpenSession): void {
   withReleaseFlags(
     withImageFlags(
       withBuildFlags(
-        withGuardFlags(withUpFlags(withPruneFlag(withProjectFlags(program.command("deploy"))))),
+        withDropFlag(withUpFlags(withPruneFlag(withProjectFlags(program.command("deploy"))))),
       ),
     )
       .description("Build and deploy the project in this folder, and go back if that fails")

@@ -1,7 +1,10 @@
+import { certificateIn } from "../../api/syntax/routes/certificate-label.ts";
 import { invalid, parseLabels } from "../../project/values/values.ts";
+import type { ChangeGuardFlags } from "../guard/choose-action.ts";
+import { guardedWrite } from "../guard/guarded-writes.ts";
 import type { Session } from "../session.ts";
 
-export interface LabelChanges {
+export interface LabelChanges extends ChangeGuardFlags {
   readonly labelAdd?: readonly string[];
   readonly labelRm?: readonly string[];
 }
@@ -11,7 +14,7 @@ export async function updateLabels(
   session: Session,
   noun: "secret" | "config",
   name: string,
-  { labelAdd = [], labelRm = [] }: LabelChanges,
+  { labelAdd = [], labelRm = [], ...flags }: LabelChanges,
 ): Promise<void> {
   const added = parseLabels("--label-add", labelAdd);
   const pair = labelRm.find((key) => key.includes("="));
@@ -22,10 +25,12 @@ export async function updateLabels(
   const missing = labelRm.find((key) => !present.some(([other]) => other === key));
   if (missing !== undefined) throw invalid("--label-rm", missing, `a label of ${noun} ${name}`);
   const kept = Object.fromEntries(present.filter(([key]) => !labelRm.includes(key)));
-  await client[`${noun}s`].update(
-    ID,
-    { Name: Spec.Name, Labels: { ...kept, ...added } },
-    { version: Version.Index },
+  const spec = { Name: Spec.Name, Labels: { ...kept, ...added } };
+  await guardedWrite(
+    session,
+    flags,
+    (extras) => client[`${noun}s`].update(ID, spec, { ...extras, version: Version.Index }),
+    { requested: certificateIn(spec.Labels) === "false" ? ["certificate"] : [] },
   );
   session.print(name);
 }

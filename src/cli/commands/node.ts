@@ -5,6 +5,8 @@ import type { NodeJson, NodeSpecJson } from "../../api/wire/node.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { defined } from "../../base/defined.ts";
 import { invalid, parseChoice, parseLabels } from "../../project/values/values.ts";
+import { type ChangeGuardFlags, withChangeGuardFlags } from "../guard/choose-action.ts";
+import { guardDrain } from "../guard/guard-drain.ts";
 import { addHostCommands } from "../hosts/host-commands.ts";
 import { addNodeDrain, reportVolumes } from "../hosts/node-drain.ts";
 import { getNode, nodeRefOf } from "../input/node-ref.ts";
@@ -24,7 +26,7 @@ import {
 } from "../session.ts";
 import { warnOfLocalData } from "../volumes/find-paths.ts";
 
-interface UpdateOptions {
+interface UpdateOptions extends ChangeGuardFlags {
   availability?: NodeSpecJson["Availability"];
   role?: NodeSpecJson["Role"];
   labelAdd?: string[];
@@ -71,8 +73,7 @@ export function addNodeCommands(program: Command, open: OpenSession): void {
       }
       await printTasks(session, tasks, options);
     });
-  node
-    .command("update")
+  withChangeGuardFlags(node.command("update"))
     .description("Change a node's availability, role or labels")
     .argument("<node>")
     .option("--availability <word>", "availability of the node: active, pause or drain")
@@ -81,8 +82,11 @@ export function addNodeCommands(program: Command, open: OpenSession): void {
     .option("--label-rm <key>", "remove the label with this key", collect)
     .action(async (name: string, options: UpdateOptions) => {
       const session = open();
-      if (options.availability === "drain")
-        await warnOfLocalData(session, (await getNode(session, name)).ID, name);
+      if (options.availability === "drain") {
+        const { ID } = await getNode(session, name);
+        await warnOfLocalData(session, ID, name);
+        await guardDrain(session, ID, options);
+      }
       const id = await update(session, name, options);
       if (options.availability === "drain") await reportVolumes(session, id, name);
       session.print(name);

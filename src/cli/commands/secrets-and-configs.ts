@@ -1,5 +1,7 @@
 import type { Command } from "commander";
 import { invalid, parseLabels } from "../../project/values/values.ts";
+import { type ChangeGuardFlags, withChangeGuardFlags } from "../guard/choose-action.ts";
+import { guardedWrite } from "../guard/guarded-writes.ts";
 import { checkFlagFile, readBounded, readFlagBytes } from "../input/flag-file.ts";
 import { readHiddenLine, type SecretInput } from "../input/read-secret.ts";
 import { addInspect } from "../output/inspect.ts";
@@ -32,7 +34,7 @@ const dataBytesMax = 4 * 1024 * 1024;
 
 type UpdateOptions = WaitFlags & LabelChanges;
 
-interface CreateOptions {
+interface CreateOptions extends ChangeGuardFlags {
   label?: string[];
   templateDriver?: string;
   driver?: string;
@@ -59,6 +61,8 @@ export function addConfigCommands(program: Command, open: OpenSession): void {
 function addSecretOrConfigCommands(program: Command, noun: Noun, open: OpenSession): void {
   const command = program.command(noun).description(`Manage ${noun}s`);
   const create = command.command("create");
+  const update = command.command("update");
+  if (noun === "secret") [create, update].forEach(withChangeGuardFlags);
   // skepd has no secret drivers and refuses them, but a dockerd may have some.
   if (noun === "secret")
     create.option("-d, --driver <driver>", "secret driver that provides the data");
@@ -89,12 +93,12 @@ function addSecretOrConfigCommands(program: Command, noun: Noun, open: OpenSessi
         Data: data.toString("base64"),
         ...(templateDriver === undefined ? {} : { Templating: { Name: templateDriver } }),
       };
-      session.print(
-        (await session.client[`${noun}s`].create(body, { onWarning: session.warn })).ID,
+      const { ID } = await guardedWrite(session, options, (extras) =>
+        session.client[`${noun}s`].create(body, extras),
       );
+      session.print(ID);
     });
-  command
-    .command("update")
+  update
     .description(`Give a ${noun} new content, and update the services that use it`)
     .argument(`<${noun}>`)
     .argument("[file]", "file to read, or - for standard input", "-")

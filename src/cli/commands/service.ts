@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { formatPort } from "../../project/values/ports.ts";
+import { withChangeGuardFlags } from "../guard/choose-action.ts";
 import { withLogFlags } from "../logs/print-lines.ts";
 import { autoscaleLines } from "../output/autoscale.ts";
 import { addInspect } from "../output/inspect.ts";
@@ -11,16 +12,20 @@ import { takeShortNames } from "../project/short-names.ts";
 import { addServiceForward } from "../relay/forward.ts";
 import { addServiceDebug } from "../relay/service-debug.ts";
 import { addServiceExec } from "../relay/service-exec.ts";
-import { removeService } from "../rollout/unconfirmed-stops.ts";
 import { addCreateFlags, addUpdateFlags, type ServiceFlags } from "../service/flags.ts";
 import { type ServiceLogOptions, showLogs } from "../service/logs.ts";
 import { addServiceRestart } from "../service/restart.ts";
-import { changeService, createService, rollbackService, scaleServices } from "../service/write.ts";
+import {
+  changeService,
+  createService,
+  removeServices,
+  rollbackService,
+  scaleServices,
+} from "../service/write.ts";
 import {
   filterQuery,
   type ListingFlags,
   type OpenSession,
-  onEachName,
   printList,
   type Session,
   withListFlags,
@@ -53,30 +58,29 @@ export function addServiceCommands(program: Command, open: OpenSession): void {
     createService(open(), image, args, flags),
   );
   addUpdateFlags(
-    service.command("update").description("Change a service").argument("<service>"),
+    withChangeGuardFlags(service.command("update"))
+      .description("Change a service")
+      .argument("<service>"),
   ).action(async (name: string, flags: ServiceFlags) => {
     if (flags.rollback === true) await rollbackService(open(), name, flags);
     else await changeService(open(), name, flags);
   });
-  service
-    .command("rollback")
+  withChangeGuardFlags(service.command("rollback"))
     .description("Restore the spec from before the last update")
     .argument("<service>")
     .option("-d, --detach", "do not wait until the service has converged")
     .option("-q, --quiet", "do not show progress")
     .action(async (name: string, flags: ServiceFlags) => rollbackService(open(), name, flags));
-  service
-    .command("scale")
+  withChangeGuardFlags(service.command("scale"))
     .description("Set the number of replicas")
     .argument("<service=replicas...>")
     .option("-d, --detach", "do not wait until the services have converged")
     .action(async (pairs: string[], flags: ServiceFlags) => scaleServices(open(), pairs, flags));
-  service
-    .command("rm")
+  withChangeGuardFlags(service.command("rm"))
     .alias("remove")
     .description("Remove services")
     .argument("<service...>")
-    .action(onEachName(open, (session, name) => removeService(session, name)));
+    .action((names: string[], flags: ServiceFlags) => removeServices(open(), names, flags));
   addServiceExec(service, open);
   addServiceDebug(service, open);
   addServiceForward(service, open);

@@ -10,6 +10,7 @@ import { changesOfPlan } from "../../project/plan/object-changes.ts";
 import { hasChanges, type StackPlan } from "../../project/plan/plan-stack.ts";
 import { diffText, placementText } from "../../project/plan/print-diff.ts";
 import { resolveChoices } from "../../project/plan/resolve-images.ts";
+import type { OnUndo } from "../../project/schema/decode-objects.ts";
 import { parseChoice, parseDuration } from "../../project/values/values.ts";
 import { checkNothingHidden } from "../../project/variables/hidden-texts.ts";
 import { withDropFlag } from "../checkout/undo-guard.ts";
@@ -21,6 +22,9 @@ import { addStackReleases, diffReleases } from "../deploy/stack-releases.ts";
 import { addStackRemoval } from "../deploy/stack-removal.ts";
 import { addStopAndStart } from "../deploy/stop-and-start.ts";
 import { changesExitCode, type ReleaseFlags } from "../deploy/submit.ts";
+import { withChangeGuardFlags } from "../guard/choose-action.ts";
+import { guardStackDeploy } from "../guard/guard-stack-deploy.ts";
+import { findingMessage } from "../guard/review-findings.ts";
 import { addStackLogs } from "../logs/stack-logs.ts";
 import { jsonOption } from "../output/json-option.ts";
 import { dryRun, tryDryRun } from "../plan/dry-run.ts";
@@ -72,8 +76,7 @@ export function addStackCommands(program: Command, open: OpenSession): void {
     .command("stack")
     .description("Manage stacks of services from compose files");
   withPlanFlags(
-    stack
-      .command("deploy")
+    withChangeGuardFlags(stack.command("deploy"))
       .alias("up")
       .description("Create a stack, or update it to match its compose files")
       .argument("<stack>")
@@ -212,14 +215,17 @@ function withPlanFlags(command: Command): Command {
 
 async function deploy(session: Session, name: string, flags: DeployFlags): Promise<void> {
   const waitTimeoutMs = parseDuration("--wait-timeout", flags.waitTimeout) / 1e6;
-  const plan = await planOf(session, name, flags);
+  const { plan, setting } = await planOf(session, name, flags);
   if (flags.dryRun === true) {
+    await guardStackDeploy(session, plan, flags, setting);
     await showPlan(session, plan, flags);
     return;
   }
   await checkNoRelease(session, name);
+  const guarded = await guardStackDeploy(session, plan, flags, setting);
   session.setUnfinished?.("run the command again to deploy the rest");
-  await deployStack(session, plan, {
+  await deployStack(session, guarded.plan, {
+    extras: guarded.extras,
     prune: flags.prune ?? false,
     withRegistryAuth: flags.withRegistryAuth ?? false,
     detach: flags.detach ?? true,
@@ -236,10 +242,11 @@ async function checkNoRelease(session: Session, name: string): Promise<void> {
 
 async function diff(session: Session, name: string, options: DiffOptions): Promise<void> {
   const prune = options.prune ?? false;
-  const plan = await planOf(session, name, options);
+  const { plan } = await planOf(session, name, options);
   const first = await tryDryRun(session, withChangedSecrets(plan, []), prune);
   const complete = withChangedSecrets(plan, first?.ChangedSecrets ?? []);
   const result = first?.ChangedSecrets.length ? await dryRun(session, complete, prune) : first;
+  for (const finding of first?.Findings ?? []) session.warn(findingMessage(finding));
   printChanges(session, complete, options, result?.Services);
 }
 
@@ -278,7 +285,7 @@ async function planOf(
   session: Session,
   name: string,
   options: DiffOptions & Partial<DeployFlags>,
-): Promise<StackPlan> {
+): Promise<{ plan: StackPlan; setting: OnUndo | undefined }> {
   checkStackName(name);
   const when = parseChoice("--resolve-image", options.resolveImage, resolveChoices);
   const files = await filesOf(options);
@@ -293,8 +300,9 @@ async function planOf(
     session.warn(
       `this command does not read the stored variables of stack ${name}; \`skep deploy\` does`,
     );
-  if (!options.build) return await makePlan(session, name, model, when);
+  const setting = model.onUndo;
+  if (!options.build) return { plan: await makePlan(session, name, model, when), setting };
   if (!options.dryRun) await checkNoRelease(session, name);
   const built = await buildImages(session, name, model, options);
-  return await makePlan(session, name, built.model, when, built.images);
+  return { plan: await makePlan(session, name, built.model, when, built.images), setting };
 }

@@ -120,6 +120,7 @@ async function planDraft(
     warnings: [
       ...problems.warnings,
       ...[...printed, ...plan.warnings].map((message) => ({ message })),
+      ...(result?.Findings ?? []).map(({ Text }) => ({ message: Text })),
     ],
     plan: {
       diff: diffText(plan, draft.prune),

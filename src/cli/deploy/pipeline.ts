@@ -123,7 +123,7 @@ async function runSteps(run: Deploy): Promise<void> {
   const { turn } = inputs;
   const built = await provideImages(run, inputs);
   const planned = await planRelease(run, inputs, built);
-  const guard = undoGuard(turn, built.model, flags);
+  const guard = undoGuard(turn, built.model);
   const { mountsMissingVolume } = planned.plan;
   const created = await submit(session, stack, planned.request, flags, {
     guard,

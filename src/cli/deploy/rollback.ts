@@ -3,7 +3,6 @@ import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts"
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import { isUnderWay } from "../../api/wire/release.ts";
 import { invalid } from "../../project/values/values.ts";
-import { withUndoFlag } from "../checkout/undo-guard.ts";
 import { Interrupted } from "../exit-code.ts";
 import { chosenStack, withProjectFlags } from "../project/open-project.ts";
 import { ofProject } from "../project/stack-and-services.ts";
@@ -20,7 +19,7 @@ import { carryOut, submit, timeoutOf, withPruneFlag, withReleaseFlags } from "./
 /** Adds `rollback`, which is a command of both `skep` and `skep stack`. */
 export function addRollback(parent: Command, open: OpenSession): void {
   withReleaseFlags(
-    withUndoFlag(withPruneFlag(withProjectFlags(parent.command("rollback"))))
+    withPruneFlag(withProjectFlags(parent.command("rollback")))
       .description(
         "Return a stack to an earlier release, or undo a running deploy; a migration is not undone",
       )

@@ -4,6 +4,8 @@ import type { NodeJson } from "../../api/wire/node.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { serviceNameOf } from "../../project/names.ts";
+import { type ChangeGuardFlags, withChangeGuardFlags } from "../guard/choose-action.ts";
+import { guardShutdown } from "../guard/guarded-writes.ts";
 import { Progress } from "../output/progress.ts";
 import { patiently } from "../patiently.ts";
 import { pacedPause } from "../pause.ts";
@@ -19,7 +21,7 @@ import { timeoutOf } from "./submit.ts";
 
 type Verb = "stop" | "start";
 
-interface Flags extends ProjectFlags {
+interface Flags extends ProjectFlags, ChangeGuardFlags {
   readonly detach?: boolean;
   readonly waitTimeout: string;
 }
@@ -39,6 +41,7 @@ export function addStopAndStart(stack: Command, open: OpenSession): void {
       .argument("[name...]", "services of the project; or a stack, and services of that")
       .option("-d, --detach", "do not wait, and so ignore the order of depends_on")
       .option("--wait-timeout <duration>", "maximum time to wait for the services", "10m");
+    if (verb === "stop") withChangeGuardFlags(command);
     withProjectFlags(command).action((words: string[], flags: Flags) =>
       run(open(), verb, words, flags),
     );
@@ -64,17 +67,22 @@ export function startOrder(
 }
 
 async function run(session: Session, verb: Verb, words: string[], flags: Flags): Promise<void> {
-  const untilMs = session.now() + timeoutOf(flags) / 1e6;
+  const timeoutMs = timeoutOf(flags) / 1e6;
   const { stack, names } = await stackAndServices(session, words, flags);
   const all = (await servicesOf(session, stack)).map(({ Spec }) => Spec.Name);
   const chosen = namesInStack(stack, names.length > 0 ? names : all, all);
   const groups = startOrder([...new Set(chosen)], await dependenciesIn(session, stack));
+  const extras =
+    verb === "stop"
+      ? await guardShutdown(session, flags, async () => ({ StoppedServices: chosen }))
+      : {};
+  const untilMs = session.now() + timeoutMs;
   const late: string[] = [];
   session.setUnfinished?.(`run the command again to ${verb} the rest`);
   // After Ctrl-C or the timeout the rest follows at once, so that no stack stays half stopped.
   for (const group of verb === "start" ? groups : groups.reverse()) {
     for (const name of group) {
-      const post = () => session.client.services[verb](name);
+      const post = () => session.client.services[verb](name, extras);
       await patiently(session, post).catch(explainOldDaemon(`skep stack ${verb}`));
       session.print(`${verb === "stop" ? "Stopping" : "Starting"} service ${name}`);
     }

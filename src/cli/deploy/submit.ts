@@ -6,12 +6,22 @@ import type {
 } from "../../api/wire/release.ts";
 import { retry } from "../../base/async/retry.ts";
 import { hasReason } from "../../client/routes/api-error.ts";
+import type { Extras } from "../../client/routes/caller.ts";
 import { changesOfRelease } from "../../project/plan/object-changes.ts";
 import type { StackPlan } from "../../project/plan/plan-stack.ts";
+import type { OnUndo } from "../../project/schema/decode-objects.ts";
 import { invalid, parseDuration } from "../../project/values/values.ts";
 import type { UndoGuard } from "../checkout/undo-guard.ts";
 import { Interrupted } from "../exit-code.ts";
-import { confirm, mayAsk } from "../input/confirm.ts";
+import {
+  type ChangeGuardFlags,
+  chooseAction,
+  withChangeGuardFlags,
+} from "../guard/choose-action.ts";
+import { deployedSetting } from "../guard/deployed-setting.ts";
+import { guardedWrite, reviewed, unreviewed } from "../guard/guarded-writes.ts";
+import { reviewFindings } from "../guard/review-findings.ts";
+import { mayAsk } from "../input/confirm.ts";
 import { jsonOption } from "../output/json-option.ts";
 import { reportUnchecked } from "../plan/unchecked-images.ts";
 import type { Session, WaitFlags } from "../session.ts";
@@ -29,18 +39,15 @@ export const changesExitCode = 2;
 export const defaultTimeout = "10m";
 
 /** The flags that `deploy`, `env` and `rollback` share. */
-export interface ReleaseFlags extends ValueFlags, WaitFlags {
-  readonly dryRun?: boolean;
-  readonly yes?: boolean;
+export interface ReleaseFlags extends ValueFlags, WaitFlags, ChangeGuardFlags {
   readonly prune?: boolean;
   readonly waitTimeout: string;
 }
 
 export function withReleaseFlags(command: Command): Command {
-  return withValueFlag(command)
+  return withValueFlag(withChangeGuardFlags(command))
     .option("--dry-run", "only show the changes (exit code 2 if there are any)")
     .addOption(jsonOption())
-    .option("-y, --yes", "go on without a question")
     .option("-d, --detach", "do not wait for the outcome")
     .option("-q, --quiet", "show only the outcome")
     .option(
@@ -86,8 +93,8 @@ interface SubmitOptions {
 }
 
 /**
- * Asks the leader for a release, or for its dry run, and names what it undoes of others. In a terminal it first asks about
- * that, and about data that services would no longer find. Throws if that is refused, with nothing changed.
+ * Asks the leader for a release, or for its dry run, through the change guard. A terminal also asks about data that
+ * services would no longer find. Throws if the release is refused, with nothing changed.
  */
 export async function submit(
   session: Session,
@@ -104,25 +111,49 @@ export async function submit(
     );
   if (!dryRun)
     session.setUnfinished?.(`\`skep stack history ${stack}\` shows whether a release has begun`);
-  const mayStop = mayAsk(flags) || (guard?.onUndo === "refuse" && guard.hasCandidates);
-  const first = await createRelease(session, stack, body, { isDryRun: dryRun || mayStop, to });
-  const { Release: planned, Unchanged, DataChanges: ofData = [] } = first;
-  const lines = Unchanged ? [] : (guard?.undoneBy(planned) ?? []);
-  if (lines.length > 0 && guard?.onUndo === "refuse") {
-    if (!dryRun)
-      throw new Error(
-        [...lines, "nothing was deployed; if you mean it, add --on-undo warn"].join("\n"),
-      );
-    lines.push("the deploy would be refused for that, unless you add --on-undo warn");
+  const send = (isDryRun: boolean, { headers }: Extras) =>
+    createRelease(session, stack, body, { isDryRun, to, headers });
+  const setting = guard && (await checkoutSetting(session, stack, request, guard));
+  const options = { setting, noun: to === undefined ? "deploy" : "rollback" } as const;
+  const undoneBy = ({ Unchanged, Release }: ReleaseCreatedJson) =>
+    Unchanged ? [] : (guard?.undoneBy(Release) ?? []);
+  const canAsk = mayAsk(flags);
+  const mayRefuse =
+    guard?.hasCandidates && chooseAction({ flag: flags.onUndo, setting, canAsk }) === "refuse";
+  // Only the leader's findings can stop this release, and they need no dry run.
+  if (!dryRun && !canAsk && !mayRefuse) {
+    const created = await guardedWrite(session, flags, (extras) => send(false, extras), options);
+    for (const text of undoneBy(created)) session.warn(text);
+    return created;
   }
-  for (const line of lines) session.warn(line);
-  if (dryRun || !mayStop) return first;
-  for (const text of ofData) session.warn(text);
-  const risksData = ofData.length > 0 || (mountsMissingVolume && !Unchanged);
-  if (risksData || (lines.length > 0 && guard?.onUndo === "ask"))
-    await confirm("Deploy anyway?", flags);
-  const created = await createRelease(session, stack, body, { isDryRun: false, to });
+  const planned = await send(true, unreviewed);
+  const { Unchanged, Findings = [], DataChanges: ofData = [] } = planned;
+  const undone = undoneBy(planned).map((Text) => ({
+    Kind: "undo",
+    Stack: stack,
+    Text,
+    Advice: "",
+  }));
+  if (!dryRun) for (const text of ofData) session.warn(text);
+  const needsQuestion = ofData.length > 0 || (mountsMissingVolume && !Unchanged);
+  await reviewFindings(session, [...undone, ...Findings], flags, { ...options, needsQuestion });
+  if (dryRun) return planned;
+  const created = await send(false, Findings.length > 0 ? reviewed : {});
   return { ...created, Warnings: created.Warnings.filter((text) => !ofData.includes(text)) };
+}
+
+// A forgotten compose file may be the one that says `refuse`.
+async function checkoutSetting(
+  session: Session,
+  stack: string,
+  { Files = [] }: Partial<ReleaseRequestJson>,
+  { setting, releases }: UndoGuard,
+): Promise<OnUndo> {
+  const present = releases.find(({ State }) => State === "deployed");
+  const lacksFile = present?.Files.some((file) => !Files.includes(file));
+  return (
+    setting ?? (lacksFile ? await deployedSetting(session, stack, releases) : undefined) ?? "ask"
+  );
 }
 
 /** Shows the changes of a new release and waits for it. Resolves with whether it was seen to serve. */

@@ -7,6 +7,8 @@ import type { TaskJson } from "../../api/wire/task.ts";
 import { daemonHas } from "../../client/connection/daemon-features.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { parseDuration } from "../../project/values/values.ts";
+import { type ChangeGuardFlags, withChangeGuardFlags } from "../guard/choose-action.ts";
+import { guardDrain } from "../guard/guard-drain.ts";
 import { getNode } from "../input/node-ref.ts";
 import { Progress } from "../output/progress.ts";
 import { objectNames, taskLabel } from "../output/tasks.ts";
@@ -20,7 +22,7 @@ import { warnOfLocalData } from "../volumes/find-paths.ts";
 import { readLeavingVolumes } from "../volumes/leaving-volumes.ts";
 import { progressLine } from "../volumes/wait-for-transfer.ts";
 
-interface DrainOptions {
+interface DrainOptions extends ChangeGuardFlags {
   wait?: boolean;
   stopBlocked?: boolean;
   timeout?: string;
@@ -41,8 +43,7 @@ const decisionMs = 3_000;
 
 /** Adds `skep node drain`, which docker does not have. It sets the availability and can wait for the tasks to move. */
 export function addNodeDrain(node: Command, open: OpenSession): void {
-  node
-    .command("drain")
+  withChangeGuardFlags(node.command("drain"))
     .description("Move all tasks, with their volumes, away from a node")
     .argument("<node>")
     .option(
@@ -57,14 +58,17 @@ export function addNodeDrain(node: Command, open: OpenSession): void {
       "--stop-blocked",
       "stop the tasks whose data cannot move, until the node is active again",
     )
-    .action(async (name: string, { wait, timeout, stopBlocked }: DrainOptions) => {
+    .action(async (name: string, flags: DrainOptions) => {
+      const { wait, timeout, stopBlocked } = flags;
       const timeoutMs =
         timeout === undefined ? undefined : parseDuration("--timeout", timeout) / 1e6;
       const session = open();
       if (stopBlocked && !(await daemonHas(session.client, "stopping-drains"))) {
         throw new Error(`--stop-blocked needs skepd ${firstVersion("stopping-drains")} or later`);
       }
-      await warnOfLocalData(session, (await getNode(session, name)).ID, name, { mayRefuse: true });
+      const nodeId = (await getNode(session, name)).ID;
+      await warnOfLocalData(session, nodeId, name, { mayRefuse: true });
+      await guardDrain(session, nodeId, flags);
       const { ID, Spec, Version } = await getNode(session, name);
       const Labels = { ...Spec.Labels, [drainLabel.key]: drainLabel.value };
       const body = { ...Spec, Availability: "drain" as const, ...(stopBlocked && { Labels }) };

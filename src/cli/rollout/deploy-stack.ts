@@ -3,6 +3,7 @@ import { describeStorage } from "../../api/syntax/storage-path.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
+import type { Extras } from "../../client/routes/caller.ts";
 import { stackLabel } from "../../project/names.ts";
 import { withVersions } from "../../project/plan/file-versions.ts";
 import { checkOrphans, handedPath } from "../../project/plan/handovers.ts";
@@ -13,6 +14,7 @@ import {
   specToSend,
   startsAnew,
 } from "../../project/plan/plan-stack.ts";
+import { reviewed } from "../guard/guarded-writes.ts";
 import { problemText, type Session } from "../session.ts";
 import { lendLogins } from "../stacks/lend-logins.ts";
 import { requirePortAddresses, withNamedAddresses } from "./bound-ports.ts";
@@ -30,6 +32,8 @@ export interface DeployOptions {
   readonly quiet: boolean;
   /** Maximum time to wait for each dependency, and with `detach` for the jobs. */
   readonly waitTimeoutMs: number;
+  /** What the change guard adds to each write. */
+  readonly extras?: Extras;
 }
 
 /**
@@ -56,7 +60,7 @@ export async function deployStack(
   if (options.prune) {
     for (const { ID, Spec } of plan.orphans) {
       session.print(`Removing service ${Spec.Name}`);
-      await removeService(session, ID, Spec.Name).catch(ignoring(404));
+      await removeService(session, ID, Spec.Name, options.extras).catch(ignoring(404));
     }
   }
   for (const network of plan.networks) {
@@ -64,7 +68,7 @@ export async function deployStack(
     await session.client.networks.create(network);
   }
   const ids = {
-    secrets: await putFiles(session, "secret", plan.secrets),
+    secrets: await putFiles(session, "secret", plan.secrets, options.extras),
     configs: await putFiles(session, "config", plan.configs),
   };
   const deployed = new Map<string, string>();
@@ -101,19 +105,20 @@ async function putFiles(
   session: Session,
   noun: "secret" | "config",
   steps: readonly FileStep[],
+  extras?: Extras,
 ): Promise<Map<string, string>> {
   const ids = new Map<string, string>();
   for (const { request, present, action } of steps) {
     const { Name } = request;
     if (present === undefined) {
       session.print(`Creating ${noun} ${Name}`);
-      const { ID } = await session.client[`${noun}s`].create(request);
+      const { ID } = await session.client[`${noun}s`].create(request, extras);
       ids.set(Name, ID);
       continue;
     }
     ids.set(Name, present.id);
     if (action === "keep") continue;
-    const query = { version: present.version };
+    const query = { ...extras, version: present.version };
     // There is an answer only if the data has changed.
     const version = await session.client[`${noun}s`]
       .update(present.id, request, query)
@@ -159,7 +164,7 @@ async function putService(
   const { Warnings } = await session.client.services.update(present.ID, body, {
     version: present.Version.Index,
     registryAuthFrom: "spec",
-    headers,
+    headers: { ...headers, ...options.extras?.headers },
   });
   for (const warning of Warnings ?? []) session.warn(warning);
   return present.ID;
@@ -187,7 +192,7 @@ async function stopGivers(
     await session.client.services.update(
       ID,
       { ...Spec, Mode: { Replicated: { Replicas: 0 } } },
-      { version: Version.Index, registryAuthFrom: "spec" },
+      { ...reviewed, version: Version.Index, registryAuthFrom: "spec" },
     );
     stopped.set(giver.name, await session.client.services.inspect(ID));
   }

@@ -2,6 +2,7 @@ import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { byText, groupBy } from "../../base/lists.ts";
+import type { Extras } from "../../client/routes/caller.ts";
 import { pause } from "../pause.ts";
 import { filterQuery, type Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
@@ -105,10 +106,15 @@ export async function warnOfRemovedStack(session: Session, name: string): Promis
 }
 
 /** Removes a service, and warns of the unreachable nodes that have its tasks. */
-export async function removeService(session: Session, ref: string, name = ref): Promise<void> {
+export async function removeService(
+  session: Session,
+  ref: string,
+  name = ref,
+  extras?: Extras,
+): Promise<void> {
   // The filter works only while the service exists.
   const stops = await onUnreachableNodes(session, { service: [ref] }, readTasks);
-  await session.client.services.remove(ref);
+  await session.client.services.remove(ref, extras);
   warnOfUnreachable(session, `service ${name}`, stops);
 }
 

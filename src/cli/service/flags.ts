@@ -10,6 +10,7 @@ import {
   updateFields,
 } from "../../project/fields/service-fields.ts";
 import { type SkepFlags, skepFlags } from "../../project/values/skep-labels.ts";
+import type { ChangeGuardFlags } from "../guard/choose-action.ts";
 import { collect } from "../session.ts";
 import { type FlagsOf, flagsOf } from "./field-flags.ts";
 import { createListFlags, type FlagRow, updateListFlags } from "./list-flags.ts";
@@ -17,7 +18,8 @@ import { type PrivilegeFlags, privilegeFlags } from "./privilege-flags.ts";
 
 /** The parsed flags of `service create` and `service update`. */
 export interface ServiceFlags
-  extends SkepFlags,
+  extends ChangeGuardFlags,
+    SkepFlags,
     PrivilegeFlags,
     FlagsOf<typeof containerFields>,
     FlagsOf<typeof healthFields>,

@@ -1,5 +1,7 @@
 import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
+import type { ChangeGuardFlags } from "../guard/choose-action.ts";
+import { guardedWrite } from "../guard/guarded-writes.ts";
 import { isJob } from "../rollout/judge.ts";
 import { waitForService } from "../rollout/wait.ts";
 import { problemText, type Session, type WaitFlags } from "../session.ts";
@@ -10,19 +12,19 @@ export async function updateFile(
   noun: "secret" | "config",
   name: string,
   read: () => Promise<Buffer>,
-  { detach = false, quiet = false }: WaitFlags,
+  { detach = false, quiet = false, ...flags }: WaitFlags & ChangeGuardFlags,
 ): Promise<void> {
   const { client } = session;
   const body = { Data: (await read()).toString("base64") };
-  const { Changed, UpdatedServices, Warnings } = await client[`${noun}s`]
-    .addVersion(name, body)
-    .catch(async (error: unknown) => {
-      if (!hasStatus(error, 404)) throw error;
-      await client[`${noun}s`].inspect(name); // It throws if the name is unknown, rather than the route.
-      throw new Error(
-        `this daemon cannot change a ${noun}: it needs Skep ${firstVersion("file-versions")} or later`,
-      );
-    });
+  const { Changed, UpdatedServices, Warnings } = await guardedWrite(session, flags, (extras) =>
+    client[`${noun}s`].addVersion(name, body, extras),
+  ).catch(async (error: unknown) => {
+    if (!hasStatus(error, 404)) throw error;
+    await client[`${noun}s`].inspect(name); // It throws if the name is unknown, rather than the route.
+    throw new Error(
+      `this daemon cannot change a ${noun}: it needs Skep ${firstVersion("file-versions")} or later`,
+    );
+  });
   session.print(`${noun} ${name} ${Changed ? "has a new version" : "has this content already"}`);
   for (const warning of Warnings) session.warn(warning);
   const problems: string[] = [];

@@ -1,14 +1,20 @@
+import { routesLabel } from "../../api/syntax/service-labels.ts";
 import { resolveHeader } from "../../api/wire/resolve-header.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { defined } from "../../base/defined.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
+import type { Extras } from "../../client/routes/caller.ts";
 import { invalid, parseCount } from "../../project/values/values.ts";
+import { guardedWrite, guardShutdown } from "../guard/guarded-writes.ts";
+import type { ReviewOptions } from "../guard/review-findings.ts";
 import { readFlagFile } from "../input/flag-file.ts";
 import { requirePortAddresses, withNamedAddresses } from "../rollout/bound-ports.ts";
+import { removeService } from "../rollout/unconfirmed-stops.ts";
 import { waitForService } from "../rollout/wait.ts";
 import { isUpdateHeld, tasksInSlots, waitForAddedReplicas } from "../rollout/wait-for-replicas.ts";
 import type { Session } from "../session.ts";
+import { forEachName } from "../session.ts";
 import { specOfFlags } from "./create-spec.ts";
 import { kebabCase } from "./field-flags.ts";
 import {
@@ -68,7 +74,13 @@ export async function changeService(
   const files = await resolveFiles(session, "-add", flags.secretAdd, flags.configAdd);
   const service = await session.client.services.inspect(name);
   for (const warning of unusedRemovals(service.Spec, complete)) session.warn(warning);
-  await putSpec(session, service, flags, updatedSpec(service.Spec, complete, files));
+  const update = await prepareUpdate(
+    session,
+    service,
+    flags,
+    updatedSpec(service.Spec, complete, files),
+  );
+  await guardedWrite(session, flags, update, intendedLosses(flags));
   session.print(name);
   if (flags.detach !== true) {
     const { quiet = false, force = false } = flags;
@@ -84,10 +96,17 @@ export async function rollbackService(
 ): Promise<void> {
   checkRollback(flags);
   const service = await session.client.services.inspect(name);
-  const { Warnings } = await session.client.services.update(service.ID, service.Spec, {
-    version: service.Version.Index,
-    rollback: "previous",
-  });
+  const { Warnings } = await guardedWrite(
+    session,
+    flags,
+    (extras) =>
+      session.client.services.update(service.ID, service.Spec, {
+        ...extras,
+        version: service.Version.Index,
+        rollback: "previous",
+      }),
+    { noun: "rollback" },
+  );
   for (const warning of Warnings ?? []) session.warn(warning);
   session.print(name);
   if (flags.detach !== true) {
@@ -103,6 +122,8 @@ function checkRollback(flags: ServiceFlags): void {
     "rollback",
     "detach",
     "quiet",
+    "yes",
+    "onUndo",
     "projectName",
     "file",
     "envFile",
@@ -132,12 +153,42 @@ export async function scaleServices(
   // A wrong name or mode must change no other service.
   for (const { name, replicas } of wanted.slice(1))
     setReplicas((await session.client.services.inspect(name)).Spec, replicas);
+  const scaledToZero = wanted.filter(({ replicas }) => replicas === 0);
+  const extras =
+    scaledToZero.length === 0
+      ? {}
+      : await guardShutdown(session, flags, async () => {
+          const services = await Promise.all(
+            scaledToZero.map(({ name }) => session.client.services.inspect(name)),
+          );
+          return { Services: services.map(({ Spec }) => withReplicas(Spec, 0)) };
+        });
   const waits: (() => Promise<void>)[] = [];
   for (const { name, replicas } of wanted) {
-    waits.push(await scaleService(session, name, replicas, flags));
+    waits.push(await scaleService(session, name, replicas, flags, extras));
     session.print(`${name} scaled to ${replicas}`);
   }
   for (const wait of flags.detach === true ? [] : waits) await wait();
+}
+
+/** Runs `service rm`. */
+export async function removeServices(
+  session: Session,
+  names: readonly string[],
+  flags: ServiceFlags,
+): Promise<void> {
+  const extras = await guardShutdown(session, flags, async () => {
+    // The removal reports a wrong name, and goes on with the others.
+    const idOf = (name: string) =>
+      session.client.services.inspect(name).then(
+        ({ ID }) => [ID],
+        () => [],
+      );
+    return { RemovedServices: (await Promise.all(names.map(idOf))).flat() };
+  });
+  await forEachName(session, names, (name) =>
+    removeService(session, name, name, extras).then(() => name),
+  );
 }
 
 // Resolves with the wait for the result.
@@ -146,15 +197,17 @@ async function scaleService(
   name: string,
   replicas: number,
   flags: ServiceFlags,
+  extras: Extras,
 ): Promise<() => Promise<void>> {
   const service = await session.client.services.inspect(name);
   const { ID, Spec, UpdateStatus } = service;
   const former = isUpdateHeld(service) ? await tasksInSlots(session, ID) : undefined;
-  const scaled = structuredClone(Spec);
-  setReplicas(scaled, replicas);
+  const scaled = withReplicas(Spec, replicas);
   // An unchanged spec would resume the update.
-  if (!former || replicas !== Spec.Mode.Replicated?.Replicas)
-    await putSpec(session, service, flags, scaled);
+  if (!former || replicas !== Spec.Mode.Replicated?.Replicas) {
+    const update = await prepareUpdate(session, service, flags, scaled);
+    await update(extras);
+  }
   // Docker and older managers end the pause.
   if (former && isUpdateHeld(await session.client.services.inspect(ID)))
     return () =>
@@ -166,27 +219,49 @@ async function scaleService(
     });
 }
 
-async function putSpec(
+function withReplicas(spec: ServiceSpecJson, replicas: number): ServiceSpecJson {
+  const scaled = structuredClone(spec);
+  setReplicas(scaled, replicas);
+  return scaled;
+}
+
+function intendedLosses({ replicas, labelRm, labelAdd, routeRm }: ServiceFlags): ReviewOptions {
+  const removesLabel = labelRm?.includes(routesLabel);
+  const replacesLabel = labelAdd?.some((text) => text.startsWith(`${routesLabel}=`));
+  return {
+    requested: [
+      ...(replicas === undefined ? [] : ["last-task" as const]),
+      ...(removesLabel ? ["route" as const] : []),
+    ],
+    ignored: routeRm && !removesLabel && !replacesLabel ? ["route"] : [],
+  };
+}
+
+// Resolves with the write, which the guard may send twice.
+async function prepareUpdate(
   session: Session,
   service: ServiceJson,
   flags: ServiceFlags,
   wanted: ServiceSpecJson,
-): Promise<void> {
+): Promise<(extras: Extras) => Promise<void>> {
   const changed = withNamedAddresses(wanted, service.Spec);
   await requirePortAddresses(session.client, [changed]);
   const image = changed.TaskTemplate.ContainerSpec?.Image ?? "";
   const auth = await registryAuthHeaders(image);
   const pins = flags.image !== undefined && flags.resolveImage !== false;
   const spec = pins ? await pinImage(session, changed, auth) : changed;
-  const { Warnings } = await session.client.services.update(service.ID, spec, {
-    version: service.Version.Index,
-    registryAuthFrom: "spec",
-    headers: {
-      ...(flags.withRegistryAuth && auth),
-      ...(!flags.isRestart && { [resolveHeader]: String(flags.resolveImage !== false) }),
-    },
-  });
-  for (const warning of Warnings ?? []) session.warn(warning);
+  return async ({ headers }) => {
+    const { Warnings } = await session.client.services.update(service.ID, spec, {
+      version: service.Version.Index,
+      registryAuthFrom: "spec",
+      headers: {
+        ...headers,
+        ...(flags.withRegistryAuth && auth),
+        ...(!flags.isRestart && { [resolveHeader]: String(flags.resolveImage !== false) }),
+      },
+    });
+    for (const warning of Warnings ?? []) session.warn(warning);
+  };
 }
 
 // Reports mistakes that do not depend on the service before any request is sent.

@@ -9,6 +9,7 @@ import {
 import { clientName } from "../../client/connection/client-name.ts";
 import { hasRegistryLogins } from "../../client/connection/registry-auth.ts";
 import { ApiError, hasReason } from "../../client/routes/api-error.ts";
+import type { Extras } from "../../client/routes/caller.ts";
 import { imageOf } from "../../project/plan/resolve-images.ts";
 import { patiently } from "../patiently.ts";
 import type { Session } from "../session.ts";
@@ -39,7 +40,11 @@ export async function createRelease(
   session: Session,
   stack: string,
   request: ReleaseRequestJson | ReleaseOptionsJson,
-  { isDryRun, to }: { readonly isDryRun: boolean; readonly to?: number | undefined },
+  {
+    isDryRun,
+    to,
+    headers,
+  }: Pick<Extras, "headers"> & { readonly isDryRun: boolean; readonly to?: number | undefined },
 ): Promise<ReleaseCreatedJson> {
   const { deploy, tryDeploy, rollBack, tryRollBack } = session.client.releases;
   const body = { ...request, RequestID: randomUUID(), Client: clientName() };
@@ -52,8 +57,8 @@ export async function createRelease(
   }
   return await patiently(session, () =>
     to === undefined && "Services" in body
-      ? (isDryRun ? tryDeploy : deploy)(stack, body)
-      : (isDryRun ? tryRollBack : rollBack)(stack, body, { to }),
+      ? (isDryRun ? tryDeploy : deploy)(stack, body, { headers })
+      : (isDryRun ? tryRollBack : rollBack)(stack, body, { to, headers }),
   );
 }
 

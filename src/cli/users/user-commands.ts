@@ -8,6 +8,8 @@ import { explainOldDaemon } from "../../client/connection/older-versions/old-dae
 import { ignoring } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
 import { checkUserName } from "../access/user-name.ts";
+import { type ChangeGuardFlags, withChangeGuardFlags } from "../guard/choose-action.ts";
+import { guardedWrite } from "../guard/guarded-writes.ts";
 import { readBounded, readFlagBytes } from "../input/flag-file.ts";
 import { patiently } from "../patiently.ts";
 import { pause } from "../pause.ts";
@@ -22,7 +24,8 @@ import {
 import { checkFormat, formatHelp } from "../text/list.ts";
 import { doorOf, invitation } from "./invitation.ts";
 
-type ChangeFlags = Partial<Record<"key" | "keyAdd" | "keyRm" | "grant" | "revoke", string[]>>;
+type ChangeFlags = ChangeGuardFlags &
+  Partial<Record<"key" | "keyAdd" | "keyRm" | "grant" | "revoke", string[]>>;
 
 const explain = explainOldDaemon("skep user");
 const pollMs = 200;
@@ -53,8 +56,7 @@ export function addUserCommands(program: Command, open: OpenSession): void {
     .option("-q, --quiet", "print only the names")
     .option("--format <format>", formatHelp)
     .action((flags: ListingFlags) => list(open(), flags));
-  user
-    .command("update")
+  withChangeGuardFlags(user.command("update"))
     .description("Change a user's rights or keys, and print again what the user needs to log in")
     .argument("<name>")
     .argument("[right...]", "replace all rights by these")
@@ -66,12 +68,11 @@ export function addUserCommands(program: Command, open: OpenSession): void {
     .action((name: string, rights: string[], flags: ChangeFlags) =>
       change(open(), "update", name, rights, flags),
     );
-  user
-    .command("rm")
+  withChangeGuardFlags(user.command("rm"))
     .alias("remove")
     .description("Remove users, which also ends their open logs and terminals")
     .argument("<name...>")
-    .action((names: string[]) => remove(open(), names));
+    .action((names: string[], flags: ChangeGuardFlags) => remove(open(), names, flags));
 }
 
 async function change(
@@ -90,7 +91,9 @@ async function change(
     AddKeys: await readKeys("--key-add", flags.keyAdd),
     RemoveKeys: flags.keyRm ?? [],
   };
-  await session.client.users[verb](name, body).catch(explain);
+  await guardedWrite(session, flags, (extras) =>
+    session.client.users[verb](name, body, extras),
+  ).catch(explain);
   const { Users, Managers } = await onceApplied(session, [name]);
   const user = Users.find(({ Name }) => Name === name);
   if (user === undefined) return session.print(name);
@@ -116,12 +119,18 @@ async function list(session: Session, flags: ListingFlags): Promise<void> {
   if (Users.some(({ Keys }) => Keys.length > 0)) warnOfObstacles(session, Managers);
 }
 
-async function remove(session: Session, given: readonly string[]): Promise<void> {
+async function remove(
+  session: Session,
+  given: readonly string[],
+  flags: ChangeGuardFlags,
+): Promise<void> {
   const names = given.map((name) => checkUserName("<name>", name.normalize()));
   const removed: string[] = [];
   try {
     await forEachName(session, names, async (name) => {
-      await session.client.users.remove(name).catch(explain);
+      await guardedWrite(session, flags, (extras) =>
+        session.client.users.remove(name, extras),
+      ).catch(explain);
       removed.push(name);
       return name;
     });

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import { reasonHeader } from "../../api/syntax/reasons/kinds.ts";
+import type { GuardFindingJson } from "../../api/wire/guard.ts";
 import { ApiError } from "../routes/api-error.ts";
 
 /** It must work for root and for users, whom a manager without a leader shows only its problems. */
@@ -15,13 +16,16 @@ export function apiError(answer: IncomingMessage, bytes: Buffer): ApiError {
     bytes.toString().trim() ||
     `${answer.statusCode} ${answer.statusMessage} without a message; check that skepd is listening at this address`;
   let message = text;
+  let findings: GuardFindingJson[] | undefined;
   try {
-    message = (JSON.parse(text) as { message?: string }).message ?? text;
+    const body: { message?: string; Findings?: GuardFindingJson[] } = JSON.parse(text);
+    message = body.message ?? text;
+    findings = body.Findings;
   } catch {
     // The body is not JSON, so it is shown unchanged.
   }
   const reason = answer.headers[reasonHeader]?.toString();
-  return new ApiError(answer.statusCode ?? 500, ownWording(message), reason);
+  return new ApiError(answer.statusCode ?? 500, ownWording(message), reason, findings);
 }
 
 /** Pure: a message of the API as Skep's clients show it. The API keeps the texts that Docker's clients match. */

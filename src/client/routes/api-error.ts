@@ -1,5 +1,6 @@
 import type { ErrorReason } from "../../api/syntax/reasons/kinds.ts";
 import { errorReasonFromText } from "../../api/syntax/reasons/older-versions/from-texts.ts";
+import type { GuardFindingJson } from "../../api/wire/guard.ts";
 
 /** An error response of the daemon or of the console's server. In the browser, status 0 means that none came. */
 export class ApiError extends Error {
@@ -7,9 +8,17 @@ export class ApiError extends Error {
   readonly status: number;
   /** An ErrorReason, or a word that only a newer daemon knows. */
   readonly reason: string | undefined;
+  /** Those for which the change guard has rejected the request. */
+  readonly findings: readonly GuardFindingJson[];
 
-  constructor(status: number, message: string, reason?: string) {
+  constructor(
+    status: number,
+    message: string,
+    reason?: string,
+    findings: readonly GuardFindingJson[] = [],
+  ) {
     super(message);
+    this.findings = findings;
     this.status = status;
     this.reason = reason ?? errorReasonFromText(message);
   }

@@ -9,14 +9,20 @@ import { ago } from "./task-rows.ts";
 import { PausedWarning } from "./update.tsx";
 
 /** Sets the replicas of a replicated service, or the policy by which the autoscaler sets them. */
-export function ScaleButtons({ service }: { readonly service: ServiceJson }) {
+export function ScaleButtons({
+  service,
+  onWarnings,
+}: {
+  readonly service: ServiceJson;
+  readonly onWarnings: (texts: string[]) => void;
+}) {
   const { ID, Spec } = service;
   const policy = autoscaleIn(Spec.Labels);
   const scale = (fields: FormData) =>
     changeService(ID, (spec) => ({
       ...spec,
       Mode: { Replicated: { Replicas: Number(fields.get("replicas")) } },
-    }));
+    })).then(onWarnings);
   const autoscale = (fields: FormData) =>
     changeService(ID, (spec) => {
       const { [autoscaleLabel]: _, ...others } = spec.Labels;

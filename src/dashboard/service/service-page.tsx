@@ -83,8 +83,10 @@ function Service({ service, taskId, hasTerminal }: Props) {
     <>
       <ChangeImage service={service} onWarnings={setWarnings} />
       <Restart service={service} />
-      {Spec.Mode.Replicated && <ScaleButtons service={service} />}
-      {service.PreviousSpec && !service.PreviousSpecFailed && <RollBack service={service} />}
+      {Spec.Mode.Replicated && <ScaleButtons service={service} onWarnings={setWarnings} />}
+      {service.PreviousSpec && !service.PreviousSpecFailed && (
+        <RollBack service={service} onWarnings={setWarnings} />
+      )}
     </>
   );
   return (

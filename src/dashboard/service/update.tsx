@@ -58,14 +58,18 @@ export function PausedWarning({ service: { UpdateStatus } }: Props) {
 }
 
 /** Shows what a rollback would change, and then starts it. */
-export function RollBack({ service }: Props) {
+export function RollBack({
+  service,
+  onWarnings,
+}: Props & { readonly onWarnings: (texts: string[]) => void }) {
   const [seen, setSeen] = useState<string>();
   // A second rollback undoes the first, and the cluster may have rolled back by itself while the dialog was open.
   const unchanged = (spec: ServiceSpecJson): ServiceSpecJson => {
     if (JSON.stringify(spec) === seen) return spec;
     throw new Error("The service has changed meanwhile. Close this dialog, and look at it again.");
   };
-  const action = () => changeService(service.ID, unchanged, { rollback: "previous" });
+  const action = () =>
+    changeService(service.ID, unchanged, { rollback: "previous" }).then(onWarnings);
   return (
     <>
       <button type="button" onClick={() => setSeen(JSON.stringify(service.Spec))}>

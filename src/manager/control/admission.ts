@@ -1,6 +1,7 @@
 import type { ContentChange } from "../../gen/skep/ContentChange.ts";
 import type { ContentOutcome } from "../../gen/skep/ContentOutcome.ts";
 import type { CreateServiceRequest } from "../../gen/skep/CreateServiceRequest.ts";
+import type { GuardFinding } from "../../gen/skep/GuardFinding.ts";
 import type { HandEdit } from "../../gen/skep/HandEdit.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
@@ -37,6 +38,9 @@ export interface Admission {
   checkFileRemoval?(view: StoreView, table: FileTable, name: string, nowMs: number): void;
   /** Gives a secret or config other data. Without this method, only labels can change, as in Swarm. */
   changeContent?(tx: Transaction, update: FileUpdate, change: ContentChange): ChangedFile;
+
+  /** Called before a write that may do harm. Its result is called after the write, and says what was lost. */
+  beginComparison?(tx: StoreView, nowMs: number): () => GuardFinding[];
 }
 
 export interface Before {

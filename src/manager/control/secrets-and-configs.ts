@@ -1,6 +1,7 @@
 import { because } from "../../api/syntax/reasons/kinds.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
+import type { GuardMode } from "../../gen/skep/GuardMode.ts";
 import type { ListFilters } from "../../gen/skep/ListFilters.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
 import type { UpdateConfigRequest } from "../../gen/skep/UpdateConfigRequest.ts";
@@ -24,6 +25,7 @@ import type { WriteContext } from "./admission.ts";
 import { changeFile } from "./change-file.ts";
 import { withDataUpTo } from "./config-lists.ts";
 import { matchesAnnotated } from "./filters.ts";
+import { guardedUpdate } from "./guarded-update.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 
 /** Control methods for secrets. Responses never contain a secret's data; only the nodes that need it receive it. */
@@ -34,7 +36,10 @@ export function secretMethods(deps: ControlDeps) {
     listSecrets: async ({ filters }) => ({
       secrets: (await secrets.list(filters)).map(withoutData),
     }),
-    createSecret: async ({ spec }) => ({ secret: withoutData(await secrets.create(spec)) }),
+    async createSecret(request) {
+      const { object, ...outcome } = await secrets.create(request);
+      return { secret: withoutData(object), ...outcome };
+    },
     async updateSecret(request) {
       const { object, ...outcome } = await secrets.update(request.secretId, request);
       return { secret: withoutData(object), ...outcome };
@@ -51,7 +56,7 @@ export function configMethods(deps: ControlDeps) {
     listConfigs: async ({ filters, dataBytesMax }) => ({
       configs: withDataUpTo(await configs.list(filters), dataBytesMax),
     }),
-    createConfig: async ({ spec }) => ({ config: await configs.create(spec) }),
+    createConfig: async (request) => ({ config: (await configs.create(request)).object }),
     async updateConfig(request) {
       const { object, ...outcome } = await configs.update(request.configId, request);
       return { config: object, ...outcome };
@@ -93,8 +98,9 @@ type SpecOf<T extends FileTable> = NonNullable<ObjectOf[T]["spec"]>;
 function fileOperations<T extends FileTable>(
   table: T,
   validateSpec: (spec: SpecOf<T>) => void,
-  { store, readBarrier, random, clock, admissions = [] }: ControlDeps,
+  deps: ControlDeps,
 ) {
+  const { store, readBarrier, random, clock, admissions = [] } = deps;
   const stored = (id: string): ObjectOf[T] | null => store.view().get(table, id) ?? null;
   return {
     async get(ref: string) {
@@ -108,24 +114,28 @@ function fileOperations<T extends FileTable>(
           !superseded && matchesAnnotated(filters, id, spec?.annotations),
       );
     },
-    async create(requested: SpecOf<T> | null) {
-      const spec = required(requested, `the ${table}'s spec`);
+    async create(request: { spec: SpecOf<T> | null; guard?: GuardMode }) {
+      const spec = required(request.spec, `the ${table}'s spec`);
       validateSpec(spec);
       if (table === "secret")
         for (const one of admissions) one.checkSecret?.(spec, undefined, clock.now());
       const id = newId(random);
-      await store.update((tx) => {
+      const outcome = await guardedUpdate(deps, request, (tx) => {
         const name = spec.annotations?.name ?? "";
         if (tx.byName(table, name) !== undefined) throw nameConflict(table, name);
         tx.create(table, { id, spec } as InputOf[T]);
+        return {};
       });
-      return stored(id);
+      return { object: stored(id), ...outcome };
     },
-    async update(ref: string, request: UpdateSecretRequest | UpdateConfigRequest) {
+    async update(
+      ref: string,
+      request: (UpdateSecretRequest | UpdateConfigRequest) & { guard?: GuardMode },
+    ) {
       const { version, spec, content: change, byHand } = request;
       const wanted = required(spec, `the ${table}'s spec`);
       const context = { nowMs: clock.now(), newId: () => newId(random) };
-      const { id, ...outcome } = await store.update((tx) => {
+      const { id, ...outcome } = await guardedUpdate(deps, request, (tx) => {
         const object: FileObject = resolve(tx, table, ref);
         checkVersion(object, version);
         const update = { table, stored: object, wanted, byHand, ...context };

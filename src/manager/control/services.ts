@@ -10,6 +10,7 @@ import type { Transaction } from "../../store/store-view.ts";
 import { checkVersion, isPendingDelete, required, resolve } from "../common/resolve.ts";
 import type { WriteContext } from "./admission.ts";
 import { matchesService } from "./filters.ts";
+import { guardedUpdate } from "./guarded-update.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { rollbackSpecOf } from "./rollback-spec.ts";
 import { countTasks } from "./service-counts.ts";
@@ -51,7 +52,7 @@ export function serviceMethods(deps: ControlDeps) {
     async updateService(request) {
       const wanted = request.rollback ? null : required(request.spec, "the service's spec");
       if (wanted !== null) validateServiceSpec(wanted);
-      const { id, warnings } = await store.update((tx) => {
+      const { id, warnings, ...guarded } = await guardedUpdate(deps, request, (tx) => {
         const service = resolve(tx, "service", request.serviceId);
         checkVersion(
           { ...service, specVersion: { index: writtenVersionOf(service) } },
@@ -79,12 +80,13 @@ export function serviceMethods(deps: ControlDeps) {
         const ofFiles = request.rollback ? earlierVersionWarnings(tx, spec) : [];
         return { id: service.id, warnings: [...ofTarget, ...ofRequest, ...ofSpec, ...ofFiles] };
       });
-      return written(id, warnings);
+      return { ...written(id, warnings), ...guarded };
     },
-    async removeService({ ref, byHand }) {
-      await store.update((tx) => removeService(tx, ref, context(), byHand));
-      return {};
-    },
+    removeService: (request) =>
+      guardedUpdate(deps, request, (tx) => {
+        removeService(tx, request.ref, context(), request.byHand);
+        return {};
+      }),
     async rebalanceService({ ref }) {
       await store.update((tx) => {
         const service = resolve(tx, "service", ref);

@@ -6,23 +6,24 @@ import { withStopped } from "../../model/stopped-service.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import { resolve } from "../common/resolve.ts";
 import { recordFeature } from "../features/record-features.ts";
+import { guardedUpdate } from "./guarded-update.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 
 const feature = "stopped-services";
 
 /** The control method of `stack stop` and `stack start`. */
-export function stopServiceMethods({ store, clock }: ControlDeps) {
+export function stopServiceMethods(deps: ControlDeps) {
   return {
-    async setServiceStopped({ ref, stopped }) {
-      await store.update((tx) => {
-        const service = resolve(tx, "service", ref);
-        const changed = withStopped(service, stopped, clock.now());
-        if (changed === service) return;
-        admit(tx, service);
-        tx.update("service", changed);
-      });
-      return {};
-    },
+    setServiceStopped: (request) =>
+      guardedUpdate(deps, request, (tx) => {
+        const service = resolve(tx, "service", request.ref);
+        const changed = withStopped(service, request.stopped, deps.clock.now());
+        if (changed !== service) {
+          admit(tx, service);
+          tx.update("service", changed);
+        }
+        return {};
+      }),
   } satisfies Partial<ControlMethods>;
 }
 

@@ -187,6 +187,10 @@ export function record<F extends Fields>(fields: F, table?: Table): Decode<Recor
       const { keyLocation, value } = entry;
       if (!keys.includes(key)) {
         if (!key.startsWith("x-")) problems.error(keyLocation, unknownKey(key, path, keys));
+        // The top level is where files keep their templates, under any name.
+        const meant = path === "" ? undefined : misspelledExtension(key, keys);
+        if (meant !== undefined && !tree.entries.has(meant))
+          problems.warn(keyLocation, `${path}.${key} is ignored; did you mean ${meant}?`);
         continue;
       }
       if (isNull(value)) continue;
@@ -215,6 +219,12 @@ function reportUnapplied(row: Row, entry: Entry, path: string, problems: Problem
   if (treatment === "refused") {
     problems.error(keyLocation, `${path} is not supported${noteSuffix(row)}`);
   }
+}
+
+// Users have extensions of their own, so only a difference of one letter counts as a typo.
+function misspelledExtension(key: string, keys: readonly string[]): string | undefined {
+  if (!key.startsWith("x-") || key.length > 50) return undefined;
+  return keys.find((known) => known.startsWith("x-") && editDistance(known, key) === 1);
 }
 
 function unknownKey(key: string, path: string, keys: readonly string[]): string {

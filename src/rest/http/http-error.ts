@@ -1,4 +1,5 @@
 import type { ErrorReason } from "../../api/syntax/reasons/kinds.ts";
+import type { GuardFindingJson } from "../../api/wire/guard.ts";
 import { ClusterError, type ErrorCode, errorMessage, isClusterError } from "../../base/errors.ts";
 import type { SwarmStateData } from "../backend/node-info.ts";
 
@@ -12,6 +13,16 @@ export class HttpError extends Error {
     this.name = "HttpError";
     this.status = status;
     this.reason = reason;
+  }
+}
+
+/** The change guard has rejected a write, as the client had asked it to. */
+export class FindingsError extends HttpError {
+  readonly findings: readonly GuardFindingJson[];
+
+  constructor(message: string, findings: readonly GuardFindingJson[]) {
+    super(409, message);
+    this.findings = findings;
   }
 }
 

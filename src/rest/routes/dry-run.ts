@@ -7,6 +7,7 @@ import { readSecretSpec } from "../translate/cluster/secret.ts";
 import { admitService } from "../translate/fields/admit-labels.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { readServiceSpec } from "../translate/services/service-spec.ts";
+import { findingJson } from "./guard.ts";
 
 /** POST /services/dry-run, which is not part of Docker's API. It shows where the tasks of services would run. */
 export const dryRunRoutes: readonly Route[] = [
@@ -19,15 +20,17 @@ async function dryRun(request: RestRequest, { backend }: RestContext): Promise<R
     ignored: admitService(json),
     spec: readServiceSpec(json),
   }));
-  const { services, changedSecrets } = await backend.cluster.dryRun({
+  const { services, changedSecrets, findings } = await backend.cluster.dryRun({
     services: wanted.map(({ spec }) => spec),
     removedServiceIds: body.texts("RemovedServices"),
+    stoppedServices: body.texts("StoppedServices"),
     secrets: body.list("Secrets", readSecretSpec),
   });
   const ignored = new Map(wanted.map((one) => [one.spec.annotations?.name, one.ignored]));
   const answer: DryRunResponseJson = {
     Services: services.map((service) => serviceJson(service, ignored.get(service.name) ?? [])),
     ChangedSecrets: changedSecrets,
+    ...(findings?.items.length ? { Findings: findings.items.map(findingJson) } : {}),
   };
   return ok(answer);
 }

@@ -32,6 +32,7 @@ import { JsonObject } from "../translate/fields/json-object.ts";
 import { readNetworkSpec } from "../translate/networks/network.ts";
 import { addressLabelWarnings } from "../translate/services/port-addresses.ts";
 import { checkRights } from "./deploy-rights.ts";
+import { findingJson, findingWarnings, guardOf, rethrowFindings } from "./guard.ts";
 import { findFiles, readFiles, storeFiles } from "./project-files.ts";
 import { readSpec } from "./services.ts";
 import { stackOf } from "./stack-name.ts";
@@ -157,11 +158,15 @@ async function create(
   warnings: readonly string[],
 ): Promise<Reply> {
   const isDryRun = request.path.endsWith("/dry-run");
-  const answer = await backend.cluster.createRelease({
-    ...wanted,
-    stack: stackOf(request),
-    isDryRun,
-  });
+  const mode = guardOf(request);
+  const answer = await backend.cluster
+    .createRelease({
+      ...wanted,
+      stack: stackOf(request),
+      isDryRun,
+      ...mode,
+    })
+    .catch(rethrowFindings);
   const release = must(answer.release, "the release");
   const portsOf = (side: "spec" | "before") =>
     release.steps.flatMap((step) =>
@@ -176,7 +181,15 @@ async function create(
   const json: ReleaseCreatedJson = {
     Release: releaseJson(release),
     Unchanged: answer.isUnchanged,
-    Warnings: [...new Set([...warnings, ...answer.warnings, ...held])],
+    Warnings: [
+      ...new Set([
+        ...(mode.guard ? [] : findingWarnings(answer)),
+        ...warnings,
+        ...answer.warnings,
+        ...held,
+      ]),
+    ],
+    ...(answer.findings && { Findings: answer.findings.items.map(findingJson) }),
     ...(answer.dataChanges?.texts.length ? { DataChanges: answer.dataChanges.texts } : {}),
     ...(answer.skipsDowngrade && { SkipsDowngrade: true }),
     ...(inputs && { Inputs: inputsJson(inputs) }),

@@ -4,6 +4,8 @@ import type { Config } from "../../gen/skep/Config.ts";
 import type { ConfigSpec } from "../../gen/skep/ConfigSpec.ts";
 import type { ContentChangeInput } from "../../gen/skep/ContentChange.ts";
 import type { ContentOutcome } from "../../gen/skep/ContentOutcome.ts";
+import type { GuardFindings } from "../../gen/skep/GuardFindings.ts";
+import type { GuardMode } from "../../gen/skep/GuardMode.ts";
 import type { HandEdit } from "../../gen/skep/HandEdit.ts";
 import type { ListFilters } from "../../gen/skep/ListFilters.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
@@ -16,7 +18,7 @@ import { readJson } from "../http/body.ts";
 import { parseFilters } from "../http/filters.ts";
 import { clusterGet } from "../http/http-error.ts";
 import { queryVersion } from "../http/query.ts";
-import { created, empty, ok, stream } from "../http/reply.ts";
+import { created, empty, ok, stream, withWarnings } from "../http/reply.ts";
 import { type Effect, type Handler, param, type RestContext, type Route } from "../http/request.ts";
 import { configJson, readConfigSpec } from "../translate/cluster/config.ts";
 import { acceptedFilters, commonFilters } from "../translate/cluster/list-filters.ts";
@@ -24,6 +26,15 @@ import { readSecretSpec, secretJson } from "../translate/cluster/secret.ts";
 import { readBase64 } from "../translate/fields/base64.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { handEdit } from "./by-hand.ts";
+import { findingWarnings, guardOf, rethrowFindings } from "./guard.ts";
+
+/** The leader's answer to a write. */
+interface Written<T> {
+  secret?: T | null;
+  config?: T | null;
+  content?: ContentOutcome | null;
+  findings?: GuardFindings | null;
+}
 
 /** The calls and translations in which secrets and configs differ. */
 interface Kind<T extends Secret | Config, Spec extends NonNullable<T["spec"]>> {
@@ -32,7 +43,10 @@ interface Kind<T extends Secret | Config, Spec extends NonNullable<T["spec"]>> {
   readonly readSpec: (body: unknown) => Spec;
   readonly list: (cluster: ClusterApi, filters: ListFilters) => Promise<readonly T[]>;
   readonly get: (cluster: ClusterApi, ref: string) => Promise<T | null>;
-  readonly create: (cluster: ClusterApi, spec: Spec) => Promise<T | null>;
+  readonly create: (
+    cluster: ClusterApi,
+    request: { spec: Spec; guard?: GuardMode },
+  ) => Promise<Written<T>>;
   readonly update: (
     cluster: ClusterApi,
     id: string,
@@ -41,8 +55,9 @@ interface Kind<T extends Secret | Config, Spec extends NonNullable<T["spec"]>> {
       spec: Spec;
       content?: ContentChangeInput;
       byHand: HandEdit;
+      guard?: GuardMode;
     },
-  ) => Promise<{ secret?: T | null; config?: T | null; content?: ContentOutcome | null }>;
+  ) => Promise<Written<T>>;
   readonly remove: (cluster: ClusterApi, ref: string) => Promise<unknown>;
 }
 
@@ -52,8 +67,9 @@ const secret: Kind<Secret, SecretSpec> = {
   readSpec: readSecretSpec,
   list: async (cluster, filters) => (await cluster.listSecrets({ filters })).secrets,
   get: async (cluster, ref) => (await cluster.getSecret({ ref })).secret,
-  create: async (cluster, spec) => (await cluster.createSecret({ spec })).secret,
-  update: (cluster, secretId, request) => cluster.updateSecret({ ...request, secretId }),
+  create: (cluster, request) => cluster.createSecret(request).catch(rethrowFindings),
+  update: (cluster, secretId, request) =>
+    cluster.updateSecret({ ...request, secretId }).catch(rethrowFindings),
   remove: (cluster, ref) => cluster.removeSecret({ ref }),
 };
 
@@ -63,7 +79,7 @@ const config: Kind<Config, ConfigSpec> = {
   readSpec: readConfigSpec,
   list: async (cluster, filters) => (await cluster.listConfigs({ filters })).configs,
   get: async (cluster, ref) => (await cluster.getConfig({ ref })).config,
-  create: async (cluster, spec) => (await cluster.createConfig({ spec })).config,
+  create: (cluster, { spec }) => cluster.createConfig({ spec }),
   update: (cluster, configId, request) => cluster.updateConfig({ ...request, configId }),
   remove: (cluster, ref) => cluster.removeConfig({ ref }),
 };
@@ -91,8 +107,9 @@ function routesOf<T extends Secret | Config, Spec extends NonNullable<T["spec"]>
     }),
     route("POST", "/create", async (request, { backend }) => {
       const spec = kind.readSpec(await readJson(request));
-      const object = await kind.create(backend.cluster, spec);
-      return created({ ID: must(object, `the created ${noun}`).id });
+      const answer = await kind.create(backend.cluster, { spec, ...guardOf(request) });
+      const { id } = must(answer.secret ?? answer.config, `the created ${noun}`);
+      return withWarnings(created({ ID: id }), findingWarnings(answer));
     }),
     route("GET", "/{id}", async (request, context) =>
       ok(kind.toJson(await find(context, param(request, "id")))),
@@ -111,9 +128,14 @@ function routesOf<T extends Secret | Config, Spec extends NonNullable<T["spec"]>
       const isDeploy = deployedStack !== "" && spec.data.length > 0;
       const byHand = handEdit(request, context, ["content"]);
       const update = { version, byHand, spec, ...(isDeploy && { content: { deployedStack } }) };
-      const answer = await kind.update(context.backend.cluster, id, update);
+      const answer = await kind.update(context.backend.cluster, id, {
+        ...update,
+        ...guardOf(request),
+      });
       request.onEffect?.(effectOf(before, spec, answer.content));
-      return answer.content ? ok(versionJson(noun, answer)) : empty(200);
+      return answer.content
+        ? ok(versionJson(noun, answer))
+        : withWarnings(empty(200), findingWarnings(answer));
     }),
     route("POST", "/{id}/versions", async (request, context) => {
       const data = readBase64(new JsonObject(await readJson(request)), "Data");
@@ -121,7 +143,10 @@ function routesOf<T extends Secret | Config, Spec extends NonNullable<T["spec"]>
       const version = meta?.version ?? null;
       const byHand = handEdit(request, context, ["content"]);
       const update = { version, byHand, spec: { ...spec, data } as Spec, content: {} };
-      const answer = await kind.update(context.backend.cluster, id, update);
+      const answer = await kind.update(context.backend.cluster, id, {
+        ...update,
+        ...guardOf(request),
+      });
       request.onEffect?.(effectOf(spec, spec, answer.content));
       return ok(versionJson(noun, answer));
     }),
@@ -138,20 +163,20 @@ function effectOf(
   return { changes: content?.isChanged ? [["content"], ...changes] : changes };
 }
 
-function versionJson(
-  noun: string,
-  answer: { secret?: Config | null; config?: Config | null; content?: ContentOutcome | null },
-): FileVersionJson {
+function versionJson(noun: string, answer: Written<Config>): FileVersionJson {
   const { id, spec } = must(answer.secret ?? answer.config, `the updated ${noun}`);
   const { isChanged = false, updatedServices = [], keptServices = [] } = answer.content ?? {};
   return {
     ID: id,
     Changed: isChanged,
     UpdatedServices: updatedServices,
-    Warnings: keptServices.map(
-      (name) =>
-        `service ${name} keeps its version of ${noun} ${spec?.annotations?.name}, because you may not deploy it; an administrator can repeat this update`,
-    ),
+    Warnings: [
+      ...findingWarnings(answer),
+      ...keptServices.map(
+        (name) =>
+          `service ${name} keeps its version of ${noun} ${spec?.annotations?.name}, because you may not deploy it; an administrator can repeat this update`,
+      ),
+    ],
   };
 }
 

@@ -9,7 +9,7 @@ import { readJson } from "../http/body.ts";
 import { parseFilters } from "../http/filters.ts";
 import { badRequest, clusterGet } from "../http/http-error.ts";
 import { queryFlag, queryVersion } from "../http/query.ts";
-import { created, empty, ok, okWithWarnings, type Reply } from "../http/reply.ts";
+import { created, empty, ok, okWithWarnings, type Reply, withWarnings } from "../http/reply.ts";
 import { param, type RestContext, type RestRequest, type Route } from "../http/request.ts";
 import { randomName } from "../random-name.ts";
 import {
@@ -27,6 +27,7 @@ import { keepingPrivileges } from "../translate/services/privileges.ts";
 import { serviceJson } from "../translate/services/service.ts";
 import { readServiceSpec } from "../translate/services/service-spec.ts";
 import { changedFields, handEdit } from "./by-hand.ts";
+import { findingWarnings, guardOf, rethrowFindings } from "./guard.ts";
 import { pinTag } from "./images/pin-tag.ts";
 import { serviceLogsReply } from "./service-logs.ts";
 
@@ -112,8 +113,9 @@ async function inspect(request: RestRequest, context: RestContext): Promise<Repl
 async function remove(request: RestRequest, context: RestContext): Promise<Reply> {
   const ref = param(request, "id");
   const byHand = handEdit(request, context, ["removed"]);
-  await clusterGet("service", ref, context.backend.cluster.removeService({ ref, byHand }));
-  return empty(200);
+  const call = context.backend.cluster.removeService({ ref, byHand, ...guardOf(request) });
+  const answer = await clusterGet("service", ref, call.catch(rethrowFindings));
+  return withWarnings(empty(200), findingWarnings(answer));
 }
 
 async function update(request: RestRequest, context: RestContext): Promise<Reply> {
@@ -148,19 +150,22 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
   const held = context.backend.node.portWarnings?.(added ?? []);
   const next = isRollback ? (rollbackTargetOf(service) ?? service.spec) : pinned.spec;
   const changes = await changedFields(context, service.spec, next);
-  const { warnings } = await context.backend.cluster.updateService({
-    byHand: handEdit(
-      request,
-      context,
-      changes.map(([field]) => field),
-    ),
-    serviceId: service.id,
-    version,
-    spec: pinned.spec,
-    rollback: isRollback,
-    registryAuthFrom,
-    ...context.dockerDeploys.of(request),
-  });
+  const answer = await context.backend.cluster
+    .updateService({
+      byHand: handEdit(
+        request,
+        context,
+        changes.map(([field]) => field),
+      ),
+      serviceId: service.id,
+      version,
+      spec: pinned.spec,
+      rollback: isRollback,
+      registryAuthFrom,
+      ...context.dockerDeploys.of(request),
+      ...guardOf(request),
+    })
+    .catch(rethrowFindings);
   context.dockerDeploys.noteWrite(request, service.id);
   const isForced = next?.task?.forceUpdate !== service.spec?.task?.forceUpdate;
   request.onEffect?.({
@@ -170,7 +175,8 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
   return ok({
     Warnings: warningsJson(
       ignored,
-      warnings,
+      findingWarnings(answer),
+      answer.warnings,
       kept,
       privileged.warnings,
       pinned.warnings,
@@ -200,8 +206,9 @@ function setPaused(paused: boolean): Route["handler"] {
 function setStopped(stopped: boolean): Route["handler"] {
   return async (request, { backend }) => {
     const ref = param(request, "id");
-    await clusterGet("service", ref, backend.cluster.setServiceStopped({ ref, stopped }));
-    return empty(200);
+    const call = backend.cluster.setServiceStopped({ ref, stopped, ...guardOf(request) });
+    const answer = await clusterGet("service", ref, call.catch(rethrowFindings));
+    return withWarnings(empty(200), findingWarnings(answer));
   };
 }
 

@@ -8,10 +8,11 @@ import type { Users } from "../../gen/skep/Users.ts";
 import { isManager, requireOfNodes } from "../../model/features/availability.ts";
 import { readJson } from "../http/body.ts";
 import { badRequest } from "../http/http-error.ts";
-import { empty, ok, type Reply } from "../http/reply.ts";
+import { empty, ok, type Reply, withWarnings } from "../http/reply.ts";
 import { param, type RestContext, type RestRequest, type Route } from "../http/request.ts";
 import { noFilters } from "../translate/cluster/list-filters.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
+import { findingWarnings, guardOf, rethrowFindings } from "./guard.ts";
 import { plainly } from "./plain-errors.ts";
 
 /** The users of the swarm. These paths are not part of Docker's API. */
@@ -40,22 +41,27 @@ async function change(request: RestRequest, { backend }: RestContext): Promise<R
   // An older leader could only say that it does not know the call.
   const { nodes } = await backend.cluster.listNodes({ filters: noFilters });
   requireOfNodes(nodes.filter(isManager), "users", `user ${name}`);
-  await backend.cluster.changeUser({
-    name,
-    isNew: request.path.endsWith("/create"),
-    rights: body.texts("Rights"),
-    keys: body.texts("Keys"),
-    granted: body.texts("Grant"),
-    revoked: body.texts("Revoke"),
-    addedKeys: body.texts("AddKeys"),
-    removedKeys: body.texts("RemoveKeys"),
-  });
-  return empty(204);
+  const answer = await backend.cluster
+    .changeUser({
+      ...guardOf(request),
+      name,
+      isNew: request.path.endsWith("/create"),
+      rights: body.texts("Rights"),
+      keys: body.texts("Keys"),
+      granted: body.texts("Grant"),
+      revoked: body.texts("Revoke"),
+      addedKeys: body.texts("AddKeys"),
+      removedKeys: body.texts("RemoveKeys"),
+    })
+    .catch(rethrowFindings);
+  return withWarnings(empty(204), findingWarnings(answer));
 }
 
 async function remove(request: RestRequest, { backend }: RestContext): Promise<Reply> {
-  await backend.cluster.removeUser({ name: nameOf(request) });
-  return empty(204);
+  const answer = await backend.cluster
+    .removeUser({ ...guardOf(request), name: nameOf(request) })
+    .catch(rethrowFindings);
+  return withWarnings(empty(204), findingWarnings(answer));
 }
 
 function nameOf(request: RestRequest): string {

@@ -60,6 +60,9 @@ export type ErrorReason =
   /** A service needs the volume, which is empty. */
   | "service-volume";
 
+/** What the change guard finds that a change would lose. */
+export type GuardFindingKind = "access" | "route" | "last-task" | "certificate" | "last-admin";
+
 /** The header of a response that has its ErrorReason. The body stays as Docker's. */
 export const reasonHeader = "skep-reason";
 

@@ -1,13 +1,10 @@
-import { parseDocument } from "yaml";
 import { firstVersion } from "../../../api/syntax/older-versions/first-versions.ts";
-import type { ReleaseJson } from "../../../api/wire/release.ts";
 import { field } from "../../../base/json-field.ts";
-import type { OnUndo } from "../../../project/schema/decode-objects.ts";
-import { onUndoChoices, onUndoKey } from "../../../project/schema/decode-objects.ts";
 import type { Loss } from "../../../project/undoing/rollback-losses.ts";
 import { rollbackLosses, specsRetaining } from "../../../project/undoing/rollback-losses.ts";
+import { chooseAction } from "../../guard/choose-action.ts";
+import { deployedSetting, settingOf } from "../../guard/deployed-setting.ts";
 import { choose, mayAsk } from "../../input/confirm.ts";
-import { getRelease } from "../../stacks/release-calls.ts";
 import type { RollbackPlan, RollbackRun } from "./rollback-run.ts";
 import { tryRollback, withNetworkNames } from "./rollback-run.ts";
 
@@ -25,13 +22,20 @@ export async function guardRollback(run: RollbackRun, given: RollbackPlan): Prom
   const lines = lossesOf(run, plan).map(({ text }) => text);
   if (lines.length === 0) return plan;
   if (flags.keepChanges) throw cannotKeep(lines);
-  const onUndo = flags.onUndo ?? (await configuredOnUndo(run, plan));
-  const asks = mayAsk(flags) && !flags.dryRun && onUndo !== "warn" && flags.onUndo !== "refuse";
-  if (onUndo === "refuse" && !asks && !flags.dryRun)
+  const canAsk = mayAsk(flags) && !flags.dryRun;
+  const action = chooseAction({
+    flag: flags.onUndo,
+    setting:
+      (await deployedSetting(session, run.stack, run.releases)) ?? settingOf(plan.dryRun.Release),
+    canAsk,
+    // The question offers to keep the changes, so they are only lost on request.
+    isRequested: canAsk,
+  });
+  if (action === "refuse" && !flags.dryRun)
     throw new Error([...lines, `nothing was rolled back; ${advice}`].join("\n"));
   for (const line of lines) session.warn(line);
-  if (!asks) {
-    if (onUndo === "refuse") session.warn(`the rollback would be refused for that; ${advice}`);
+  if (action !== "ask") {
+    if (action === "refuse") session.warn(`the rollback would be refused for that; ${advice}`);
     return plan;
   }
   if (
@@ -79,16 +83,4 @@ async function retaining(
       KeepChanges: run.flags.keepChanges ?? false,
     },
   });
-}
-
-// A rollback needs no checkout, so the setting comes from the recorded files of the present release, or else the earlier one.
-async function configuredOnUndo(
-  { session, stack, releases }: RollbackRun,
-  { dryRun }: RollbackPlan,
-): Promise<OnUndo> {
-  const present = releases.find(({ State }) => State === "deployed");
-  const recorded = present && (await getRelease(session, stack, present.Number));
-  const settingOf = (release: ReleaseJson | undefined) =>
-    onUndoChoices.find((choice) => choice === parseDocument(release?.Compose ?? "").get(onUndoKey));
-  return settingOf(recorded) ?? settingOf(dryRun.Release) ?? "ask";
 }

@@ -5,7 +5,6 @@ import type {
 } from "../../../api/wire/release.ts";
 import type { ServiceSpecJson } from "../../../api/wire/service.ts";
 import type { StackValuesJson } from "../../../api/wire/variables.ts";
-import type { OnUndo } from "../../../project/schema/decode-objects.ts";
 import type { ProjectFlags } from "../../project/open-project.ts";
 import type { Session } from "../../session.ts";
 import { createRelease } from "../../stacks/release-calls.ts";
@@ -16,7 +15,6 @@ export interface RollbackFlags extends ReleaseFlags, ProjectFlags {
   readonly keepVariables?: boolean;
   readonly keepChanges?: boolean;
   readonly allowDowngrade?: boolean;
-  readonly onUndo?: OnUndo;
 }
 
 /** What the steps of planning one rollback share. */

@@ -7,6 +7,7 @@ import { stackOfSpec } from "../../../model/releases.ts";
 import type { StoreEvent } from "../../../store/objects.ts";
 import type { Decision, Reconciler } from "../../../store/reconcile-loop.ts";
 import type { StoreView, Transaction } from "../../../store/store-view.ts";
+import { nextDefect } from "./certificate-defect.ts";
 import {
   isCertificateSecret,
   type OwnCertificate,
@@ -68,16 +69,19 @@ export class CertificateReconciler implements Reconciler {
       acme: cluster.acme?.spec ?? undefined,
       caFingerprint: cluster.siteCa ? fingerprintOf(cluster.siteCa) : "",
     };
-    const { wanted, served: planned, wakeAtMs } = planCertificate(facts, nowMs);
+    const plan = planCertificate(facts, nowMs);
+    const { wanted, served: planned, wakeAtMs } = plan;
+    const defect = nextDefect(facts, plan, this.#own) ?? null;
     const write = (tx: Transaction): void => {
       const served =
         planned === "sign" ? signForSite(ensureSiteCa(tx, nowMs), host, nowMs) : planned;
-      if (present) tx.update("certificate", { ...present, wanted, served });
-      else tx.create("certificate", { id: host, wanted, served });
+      if (present) tx.update("certificate", { ...present, wanted, served, defect });
+      else tx.create("certificate", { id: host, wanted, served, defect });
     };
     const isServed =
       planned !== "sign" && isDeepStrictEqual({ ...planned }, { ...present?.served });
-    const changes = isServed && present?.wanted === wanted ? [] : [write];
+    const hasSameDefect = isDeepStrictEqual({ ...defect }, { ...present?.defect });
+    const changes = isServed && hasSameDefect && present?.wanted === wanted ? [] : [write];
     return wakeAtMs === undefined ? { changes } : { changes, wakeAtMs };
   }
 
@@ -96,7 +100,7 @@ function retire(certificate: SiteCertificate, nowMs: number): Decision {
   const wakeAtMs = keptUntilMs(certificate);
   if (nowMs >= wakeAtMs) return { changes: [(tx) => tx.remove("certificate", certificate.id)] };
   if (certificate.wanted === "ISSUER_NONE") return { changes: [], wakeAtMs };
-  const retired = { ...certificate, wanted: "ISSUER_NONE", served: null } as const;
+  const retired = { ...certificate, wanted: "ISSUER_NONE", served: null, defect: null } as const;
   return { changes: [(tx) => tx.update("certificate", retired)] };
 }
 

@@ -1,3 +1,4 @@
+import { certificateIn, certificateLabel } from "../../../api/syntax/routes/certificate-label.ts";
 import { stackLabel } from "../../../api/syntax/stack-label.ts";
 import { cleanPem } from "../../../base/decode-text.ts";
 import { isClusterError } from "../../../base/errors.ts";
@@ -11,9 +12,6 @@ import { timestampMs } from "../../../model/time.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { readPair } from "./read-pair.ts";
 
-/** Marks a secret that has a chain and its key. */
-export const certificateLabel = "skep.certificate";
-
 /** The certificate in a secret. */
 export interface OwnCertificate {
   readonly pair: SitePair;
@@ -25,7 +23,7 @@ export interface OwnCertificate {
 type Spec = Pick<SecretSpec, "annotations" | "data" | "templating">;
 
 export function isCertificateSecret(spec: Pick<Spec, "annotations"> | null | undefined): boolean {
-  return (spec?.annotations?.labels[certificateLabel] ?? "false") !== "false";
+  return certificateIn(spec?.annotations?.labels) !== "false";
 }
 
 /**
@@ -50,17 +48,17 @@ export function checkOwnCertificate(
 
 /** Finds the certificates in secrets, and reads each secret only once. */
 export class OwnCertificates {
-  readonly #read = new WeakMap<Secret, OwnCertificate | undefined>();
+  readonly #read = new WeakMap<object, OwnCertificate | undefined>();
 
   /** Scans all secrets. */
   all(view: StoreView): OwnCertificate[] {
     return [...view.all("secret")].flatMap((secret) =>
-      secret.superseded ? [] : (this.#of(secret) ?? []),
+      secret.superseded ? [] : (this.of(secret) ?? []),
     );
   }
 
   /** Undefined also for a wrong content, which a version that did not know the label may have accepted. */
-  #of(secret: Secret): OwnCertificate | undefined {
+  of(secret: Pick<Secret, "spec">): OwnCertificate | undefined {
     if (secret.spec === null || !isCertificateSecret(secret.spec)) return undefined;
     if (!this.#read.has(secret)) {
       try {
@@ -86,7 +84,7 @@ export function ownFor(
 function readOwn({ annotations, data, templating }: Spec): OwnCertificate {
   const { name = "", labels = {} } = annotations ?? {};
   const subject = `secret ${name}`;
-  if (!["", "true"].includes(labels[certificateLabel] ?? "")) {
+  if (!["", "true"].includes(certificateIn(labels))) {
     throw invalid(subject, `the label ${certificateLabel} must be true or false`);
   }
   if (templating?.name) throw invalid(subject, "a certificate cannot be a template");

@@ -1,15 +1,11 @@
 import { because } from "../../../api/syntax/reasons/kinds.ts";
+import { certificateLabel } from "../../../api/syntax/routes/certificate-label.ts";
 import { ClusterError } from "../../../base/errors.ts";
 import type { SitePair } from "../../../gen/skep/SitePair.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
 import { timestampMs } from "../../../model/time.ts";
 import type { StoreView } from "../../../store/store-view.ts";
-import {
-  certificateLabel,
-  isCertificateSecret,
-  OwnCertificates,
-  ownFor,
-} from "./own-certificates.ts";
+import { isCertificateSecret, OwnCertificates, ownFor } from "./own-certificates.ts";
 import { RoutedHosts } from "./routed-hosts.ts";
 
 /**

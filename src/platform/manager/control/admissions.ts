@@ -13,6 +13,8 @@ import { inheritedState, rememberRemoval } from "../data/managed/removed-service
 import { checkNotForRepository } from "../data/repository/spec.ts";
 import { appliedVolumesOf, checkChangedDrivers } from "../data/volumes/changed-drivers.ts";
 import { volumeWarnings } from "../data/volumes/spec-warnings.ts";
+import { compareStates } from "../guard/compare-states.ts";
+import { guardedState } from "../guard/guarded-state.ts";
 import { admitSpec } from "../monitoring/autoscaler/admit-spec.ts";
 import { noteByHand } from "../releases/by-hand.ts";
 import { checkRouteClaims } from "../routes/claims.ts";
@@ -71,6 +73,13 @@ const changesByHand: Admission = {
   beforeRemove: (tx, { spec }, byHand, nowMs) => noteByHand(tx, "service", spec, byHand, nowMs),
 };
 
+const changeGuard: Admission = {
+  beginComparison(tx, nowMs) {
+    const before = guardedState(tx);
+    return () => compareStates(tx, before, guardedState(tx), nowMs);
+  },
+};
+
 export const admissions: readonly Admission[] = [
   expiries,
   { adjust: admitSpec },
@@ -79,5 +88,6 @@ export const admissions: readonly Admission[] = [
   volumes,
   certificates,
   changesByHand,
+  changeGuard,
   { changeContent },
 ];

@@ -32,7 +32,7 @@ export function createControl(deps: PlatformControlDeps): ControlMethods {
     ...routeMethods(deps),
     ...variableMethods(deps),
     ...addressMethods(deps),
-    ...userMethods(deps),
+    ...userMethods({ ...deps, admissions }),
     ...certificateMethods(deps),
     ...repositoryMethods(deps),
     ...volumeMethods(deps),

@@ -1,5 +1,8 @@
 import { newId } from "../../../base/ids.ts";
+import { reportFindings } from "../../../manager/control/guarded-update.ts";
 import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
+import { compareStates } from "../guard/compare-states.ts";
+import { guardedState, stateAfterDryRun } from "../guard/guarded-state.ts";
 import { dryRun } from "./dry-run.ts";
 
 /** Control methods for dry runs. */
@@ -12,7 +15,14 @@ export function dryRunMethods({
   return {
     async dryRun(input) {
       await readBarrier();
-      return dryRun(store.begin(), input, { nowMs: clock.now(), newId: () => newId(random) });
+      const [view, nowMs] = [store.view(), clock.now()];
+      const answer = dryRun(store.begin(), input, { nowMs, newId: () => newId(random) });
+      const services = input.services.filter((_, at) => answer.services[at]?.refusal === "");
+      const after = stateAfterDryRun(view, { ...input, services });
+      return {
+        ...answer,
+        ...reportFindings(compareStates(view, guardedState(view), after, nowMs)),
+      };
     },
   };
 }

@@ -65,7 +65,7 @@ interface Preview {
  */
 export function dryRun(
   view: Transaction,
-  input: DryRunRequest,
+  input: Omit<DryRunRequest, "stoppedServices">,
   context: DecisionContext,
 ): DryRunResponse {
   const removed = new Set(input.removedServiceIds);

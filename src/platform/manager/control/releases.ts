@@ -4,12 +4,15 @@ import { newId } from "../../../base/ids.ts";
 import { lastOfEach } from "../../../base/lists.ts";
 import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
 import type { Release } from "../../../gen/skep/Release.ts";
+import { reportFindings } from "../../../manager/control/guarded-update.ts";
 import type { ControlMethods } from "../../../manager/control/methods.ts";
 import { tryTunnel } from "../../../manager/encryption/try-tunnel.ts";
 import { imageKey } from "../../../model/images/image-key.ts";
 import { isEncrypted } from "../../../model/networks/encrypted-network.ts";
 import { hasSucceeded, isUnderWay, releasesOf } from "../../../model/releases.ts";
 import type { StoreView, Transaction } from "../../../store/store-view.ts";
+import { compareStates } from "../guard/compare-states.ts";
+import { guardedState, plannedByRelease } from "../guard/guarded-state.ts";
 import { canServe, Holdings } from "../images/holdings.ts";
 import { acceptRelease } from "../releases/accept.ts";
 import { failed } from "../releases/apply-move.ts";
@@ -51,7 +54,22 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
         );
         await tryTunnel(networks, `stack ${request.stack}`, deps);
       }
-      return request.isDryRun ? accept(store.begin()) : await store.update(accept);
+      const acceptGuarded = (tx: Transaction) => {
+        const before = guardedState(tx);
+        const answer = accept(tx);
+        // Without a basis, the request repeats one that has made its release.
+        if (answer.basis === "" || request.guard === "GUARD_SKIP") return answer;
+        // Even without a new release, the labels of a secret may have changed.
+        const steps = answer.isUnchanged ? [] : (answer.release?.steps ?? []);
+        const findings = compareStates(
+          tx,
+          before,
+          guardedState(tx, plannedByRelease(steps)),
+          clock.now(),
+        );
+        return { ...answer, ...reportFindings(findings, request.isDryRun ? {} : request) };
+      };
+      return request.isDryRun ? acceptGuarded(store.begin()) : await store.update(acceptGuarded);
     },
     async listReleases({ stack, number, isBrief }) {
       await readBarrier();

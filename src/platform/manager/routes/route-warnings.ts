@@ -15,7 +15,6 @@ import {
 import { isRouted, routesOf } from "../../../model/routes/service-routes.ts";
 import { sameTaskSpec } from "../../../model/specs/same-specs.ts";
 import type { StoreView } from "../../../store/store-view.ts";
-import { lostOptionWarnings } from "./lost-options.ts";
 
 /** A warning names this many nodes, and counts the others. */
 const namedMax = 5;
@@ -83,10 +82,6 @@ export function routeWarnings(
   return [
     ...proxyWarnings(view),
     ...gapWarnings(spec, before),
-    ...lostOptionWarnings(
-      routesOf(before?.annotations?.labels),
-      routesOf(spec.annotations?.labels),
-    ),
     ...twinWarnings(view, id, spec),
     ...grpcWarnings(view, spec),
   ];

@@ -108,7 +108,10 @@ export function stackWrites(cluster: ClusterApi, deployer: Deployer): Partial<Cl
         if (compared.has(nameOf(spec).toLowerCase()))
           deployer.requireOwn("compare the secret", spec);
       }
-      return cluster.dryRun(request);
+      const answer = await cluster.dryRun(request);
+      // The request may pretend to remove or stop the services of others.
+      const items = answer.findings?.items.filter(({ stack }) => deployer.deploys(stack));
+      return items ? { ...answer, findings: { items } } : answer;
     },
   };
 }

@@ -280,6 +280,7 @@ const added = "the text that was given when it was added";
 
 /** `skep service update` */
 export const changeRows: BadFlagTable = {
+  "--yes": { none: "it takes no value" },
   ...common,
   ...lists("-add"),
   ...switches("--force"),

@@ -9,6 +9,7 @@ import {
   swarmBackupProblems,
   volumeBackupProblems,
 } from "./backup-problems.ts";
+import { certificateDefectProblems } from "./certificate-defects.ts";
 import { collectorProblems } from "./collector-problems.ts";
 import { controlPathProblems } from "./control-path-problems.ts";
 import { divergedDataProblems } from "./diverged-data.ts";
@@ -60,6 +61,7 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
   for (const service of [...view.all("service")]) yield divergedDataProblems(view, service);
   yield ejectionProblems(view);
   yield releaseProblems(view, nowMs);
+  yield certificateDefectProblems(view);
   yield addressProblems(view);
   yield siteProblems(view, nowMs);
   yield [...view.all("service")].flatMap(boundProblems);

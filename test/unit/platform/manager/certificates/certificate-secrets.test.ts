@@ -1,7 +1,7 @@
 import { generateKeyPairSync } from "node:crypto";
+import { certificateLabel } from "../../../../../src/api/syntax/routes/certificate-label.ts";
 import type { SecretSpec } from "../../../../../src/gen/skep/SecretSpec.ts";
 import {
-  certificateLabel,
   checkOwnCertificate,
   type OwnCertificate,
   ownFor,

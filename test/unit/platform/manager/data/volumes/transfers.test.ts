@@ -262,7 +262,12 @@ describe("a volume follows its task", () => {
     it(`says in a dry run: ${note}`, async () => {
       const services = [aServiceSpec({ ...withVolumes(options), annotations: { name } })];
       const { index } = cluster.view;
-      const result = await cluster.control.dryRun({ services, removedServiceIds: [], secrets: [] });
+      const result = await cluster.control.dryRun({
+        services,
+        removedServiceIds: [],
+        stoppedServices: [],
+        secrets: [],
+      });
       const [{ tasks = [], volumeNotes = [] } = {}] = result.services;
       assert.deepEqual([tasks.map(({ nodeId }) => nodeId), volumeNotes], [[node], [note]]);
       assert.equal(cluster.view.index, index);

@@ -1,0 +1,36 @@
+import type { Command } from "commander";
+import { type OnUndo, onUndoChoices } from "../../project/schema/decode-objects.ts";
+import { parseChoice } from "../../project/values/values.ts";
+
+export interface ChangeGuardFlags {
+  readonly onUndo?: OnUndo;
+  readonly yes?: boolean;
+  readonly dryRun?: boolean;
+}
+
+/** Adds `--on-undo` and `--yes`. */
+export function withChangeGuardFlags(command: Command): Command {
+  return command
+    .option(
+      "--on-undo <action>",
+      "ask, warn or refuse if the change guard finds a loss (default: x-skep-on-undo, or else ask, which only warns without a terminal)",
+      (text) => parseChoice("--on-undo", text, onUndoChoices),
+    )
+    .option("-y, --yes", "go on without a question");
+}
+
+export interface Situation {
+  /** The value of `--on-undo`. */
+  readonly flag?: OnUndo | undefined;
+  /** The project's `x-skep-on-undo`. */
+  readonly setting?: OnUndo | undefined;
+  readonly canAsk: boolean;
+  /** The loss is the purpose of the command, as with `stop`. */
+  readonly isRequested?: boolean;
+}
+
+/** Pure: what a command does about a finding. A project's `refuse` is meant for slips, so it spares requested losses. */
+export function chooseAction({ flag, setting = "ask", canAsk, isRequested }: Situation): OnUndo {
+  const wanted = flag ?? (setting === "refuse" && isRequested ? "ask" : setting);
+  return wanted === "ask" && !canAsk ? "warn" : wanted;
+}

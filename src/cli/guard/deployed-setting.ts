@@ -1,0 +1,30 @@
+import { parseDocument } from "yaml";
+import type { ReleaseJson } from "../../api/wire/release.ts";
+import { hasStatus } from "../../client/routes/api-error.ts";
+import { type OnUndo, onUndoChoices, onUndoKey } from "../../project/schema/decode-objects.ts";
+import type { Session } from "../session.ts";
+import { getRelease, lacksReleases, listReleases } from "../stacks/release-calls.ts";
+
+/** The `x-skep-on-undo` of a stack's present release. `releases` saves a request. */
+export async function deployedSetting(
+  session: Session,
+  stack: string,
+  releases?: readonly ReleaseJson[],
+): Promise<OnUndo | undefined> {
+  if (stack === "") return undefined;
+  try {
+    const present = (releases ?? (await listReleases(session, stack))).find(
+      ({ State }) => State === "deployed",
+    );
+    return present && settingOf(await getRelease(session, stack, present.Number));
+  } catch (error) {
+    // A label can give a stack a name that no release may have, which is status 400.
+    if (lacksReleases(error) || hasStatus(error, 400)) return undefined;
+    throw error;
+  }
+}
+
+export function settingOf({ Compose = "" }: ReleaseJson): OnUndo | undefined {
+  const value = parseDocument(Compose).get(onUndoKey);
+  return onUndoChoices.find((choice) => choice === value);
+}

@@ -1,0 +1,54 @@
+import { certificateLabel } from "../../api/syntax/routes/certificate-label.ts";
+import { routesLabel } from "../../api/syntax/service-labels.ts";
+import type { Extras } from "../../client/routes/caller.ts";
+import { type StackPlan, specToSend, startsAnew } from "../../project/plan/plan-stack.ts";
+import type { OnUndo } from "../../project/schema/decode-objects.ts";
+import type { Session } from "../session.ts";
+import type { ChangeGuardFlags } from "./choose-action.ts";
+import { preflight, reviewed } from "./guarded-writes.ts";
+import { reviewFindings } from "./review-findings.ts";
+
+/**
+ * Reviews a `stack deploy` as a whole, because a route that moves is missing between two of its writes. Resolves with
+ * the plan to carry out, and the extras for its writes.
+ */
+export async function guardStackDeploy(
+  session: Session,
+  plan: StackPlan,
+  flags: ChangeGuardFlags & { readonly prune?: boolean },
+  setting: OnUndo | undefined,
+): Promise<{ plan: StackPlan; extras: Extras }> {
+  const changed = plan.services.filter(startsAnew);
+  const removed = flags.prune ? plan.orphans : [];
+  const secrets = plan.secrets.filter(({ action }) => action !== "keep");
+  const mayHarm =
+    [...changed.flatMap(({ present }) => present ?? []), ...removed].some(
+      ({ Spec }) => routesLabel in Spec.Labels,
+    ) ||
+    secrets.some(
+      ({ action, request }) => action === "labels" || certificateLabel in request.Labels,
+    );
+  const result =
+    mayHarm &&
+    (await preflight(session, {
+      Services: changed.map(specToSend),
+      RemovedServices: removed.map(({ ID }) => ID),
+      Secrets: secrets.map(({ request }) => request),
+    }));
+  if (!result) return { plan, extras: { onWarning: session.warn } };
+  await reviewFindings(session, result.Findings ?? [], flags, { noun: "deploy", setting });
+  // The dry run has compared the certificates, so an unchanged one needs no request of its own.
+  const steps = plan.secrets.map((step) =>
+    step.action === "check" &&
+    certificateLabel in step.request.Labels &&
+    !result.ChangedSecrets.includes(step.request.Name)
+      ? { ...step, action: "keep" as const }
+      : step,
+  );
+  // A refused service ends the deploy halfway, which the dry run has not compared.
+  const isComplete = result.Services.every(({ Refusal }) => Refusal === "");
+  return {
+    plan: { ...plan, secrets: steps },
+    extras: isComplete ? reviewed : { onWarning: session.warn },
+  };
+}

@@ -1,0 +1,81 @@
+import type { X509Certificate } from "node:crypto";
+import { certificatesOf } from "../../../ca/x509/trust.ts";
+import type { CertificateDefect } from "../../../gen/skep/CertificateDefect.ts";
+import type { SiteCertificate } from "../../../gen/skep/SiteCertificate.ts";
+import type { SitePair } from "../../../gen/skep/SitePair.ts";
+import { covers } from "../../../model/certificates/site-names.ts";
+import type { OwnCertificate } from "./own-certificates.ts";
+import type { CertificatePlan, HostFacts } from "./plan-certificate.ts";
+
+/** In DER, the beginnings of the policies 2.23.140.1.1 and 2.23.140.1.2.x, one of which every public certificate has. */
+const publicPolicies = ["060567810c0101", "060667810c0102"].map((hex) => Buffer.from(hex, "hex"));
+
+/** Pure: what is wrong with the planned certificate of a host because of a secret. `all` are those of all secrets. */
+export function nextDefect(
+  { host, present, own }: Pick<HostFacts, "host" | "present" | "own">,
+  { wanted, served }: CertificatePlan,
+  all: readonly OwnCertificate[],
+): CertificateDefect | undefined {
+  if (served !== "sign" && wanted === "ISSUER_SECRET")
+    return lacksIntermediate(served, present)
+      ? { kind: "missing-intermediate", secret: served.origin }
+      : undefined;
+  // An authority takes over, and a failed order is a problem of its own.
+  if (wanted === "ISSUER_ACME" || (served !== "sign" && served.issuer === "ISSUER_ACME"))
+    return undefined;
+  const secret =
+    present?.wanted === "ISSUER_SECRET" ? present.served?.origin : present?.defect?.secret;
+  const renewed = all.find(({ pair }) => pair.origin === secret);
+  // A secret without the label was withdrawn on purpose.
+  if (renewed === undefined) return undefined;
+  if (!covers(renewed.names, host)) return { kind: "missing-name", secret: renewed.pair.origin };
+  // It is not among `own` if the host has moved to another stack.
+  return own.includes(renewed) ? { kind: "not-yet-valid", secret: renewed.pair.origin } : undefined;
+}
+
+/** The words for a defect, which the guard and the list of problems share. */
+export function describeDefect({ kind, secret }: CertificateDefect): {
+  cause: string;
+  advice: string;
+} {
+  if (kind === "missing-intermediate")
+    return {
+      cause: `secret ${secret} lacks the intermediate certificate`,
+      advice:
+        "give the key with the full chain (fullchain.pem), or with the certificate of a private CA",
+    };
+  if (kind === "not-yet-valid")
+    return {
+      cause: `the certificate in secret ${secret} is not valid yet`,
+      advice: "give the former certificate until the new one begins",
+    };
+  return {
+    cause: `secret ${secret} no longer covers the name`,
+    advice: "give a certificate with all names that are served",
+  };
+}
+
+// A private root may sign a leaf directly, and only clients know their roots. So a missing issuer alone proves nothing.
+function lacksIntermediate({ chain }: SitePair, present: SiteCertificate | undefined): boolean {
+  const certificates = certificatesOf(chain);
+  const [leaf] = certificates;
+  if (leaf === undefined || issuerIn(certificates, leaf)) return false;
+  // Public roots must not sign leaves (Baseline Requirements, section 6.1.7).
+  if (publicPolicies.some((policy) => leaf.raw.includes(policy))) return true;
+  const former =
+    present?.served?.issuer === "ISSUER_SECRET" ? certificatesOf(present.served.chain) : [];
+  const [formerLeaf] = former;
+  if (formerLeaf === undefined) return false;
+  if (present?.defect?.kind === "missing-intermediate") return leaf.issuer === formerLeaf.issuer;
+  const issuer = issuerIn(former, formerLeaf);
+  const hadIntermediate = issuer !== undefined && issuer.subject !== issuer.issuer;
+  return hadIntermediate && leaf.issuer !== issuer.issuer;
+}
+
+/** A self-signed certificate is its own issuer. */
+function issuerIn(
+  chain: readonly X509Certificate[],
+  { issuer }: X509Certificate,
+): X509Certificate | undefined {
+  return chain.find(({ subject }) => subject === issuer);
+}

@@ -1,0 +1,47 @@
+import { isDeepStrictEqual } from "node:util";
+import type { GuardFinding } from "../../../gen/skep/GuardFinding.ts";
+import type { StoreView } from "../../../store/store-view.ts";
+import { describeDefect, nextDefect } from "../certificates/certificate-defect.ts";
+import { OwnCertificates, ownFor } from "../certificates/own-certificates.ts";
+import { planCertificate } from "../certificates/plan-certificate.ts";
+import { groupFindings, type SiteLoss } from "./group-findings.ts";
+import type { GuardedState } from "./guarded-state.ts";
+
+/** Pure: the sites whose certificate clients would reject, by the same decisions that the reconciler will make. */
+export function certificateFindings(
+  view: StoreView,
+  before: GuardedState,
+  after: GuardedState,
+  nowMs: number,
+): GuardFinding[] {
+  if (isDeepStrictEqual(before.certificates, after.certificates)) return [];
+  const reader = new OwnCertificates();
+  const all = after.certificates.flatMap((secret) => reader.of(secret) ?? []);
+  const acme = view.cluster()?.acme?.spec ?? undefined;
+  const stacks = new Map(
+    after.services.flatMap(({ routes, stack }) => routes.map(({ host }) => [host, stack] as const)),
+  );
+  const losses = [...stacks].flatMap(([host, stack]): SiteLoss | [] => {
+    const present = view.get("certificate", host);
+    const state = { host, present, own: ownFor(all, host, stack), acme, caFingerprint: "" };
+    const plan = planCertificate(state, nowMs);
+    const fallsBack =
+      plan.served === "sign" &&
+      present?.wanted === "ISSUER_SECRET" &&
+      plan.wanted === "ISSUER_CLUSTER";
+    const isReplaced = plan.served !== "sign" && plan.served.chain !== present?.served?.chain;
+    const defect = nextDefect(state, plan, all);
+    if (!fallsBack && !(isReplaced && defect)) return [];
+    const { cause, advice } = defect
+      ? describeDefect(defect)
+      : { cause: `secret ${present?.served?.origin} is withdrawn`, advice: "" };
+    return {
+      kind: "certificate",
+      stack,
+      site: host,
+      loss: `a valid certificate: ${cause}`,
+      advice,
+    };
+  });
+  return groupFindings(losses);
+}

@@ -1,0 +1,100 @@
+import type { DryRunRequest } from "../../../gen/skep/DryRunRequest.ts";
+import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
+import type { Route } from "../../../gen/skep/Route.ts";
+import type { Secret } from "../../../gen/skep/Secret.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import type { User } from "../../../gen/skep/User.ts";
+import { policyTextOf } from "../../../model/autoscale.ts";
+import { stackOfSpec } from "../../../model/releases.ts";
+import { isRouted, routesOf } from "../../../model/routes/service-routes.ts";
+import { timestampMs } from "../../../model/time.ts";
+import type { StoreView } from "../../../store/store-view.ts";
+import { isCertificateSecret } from "../certificates/own-certificates.ts";
+
+/** The part of the cluster that the guard compares. Unlike a view, it does not follow later writes. */
+export interface GuardedState {
+  /** Oldest first, which is the order in which they win a route. */
+  readonly services: readonly RoutedService[];
+  readonly certificates: readonly Pick<Secret, "spec">[];
+  readonly users: readonly User[];
+}
+
+export interface RoutedService {
+  readonly name: string;
+  readonly stack: string;
+  readonly routes: readonly Route[];
+  /** False if it is stopped or scaled to 0. */
+  readonly wantsTasks: boolean;
+}
+
+/** The next specs of services, by their names; null for a removal. A new spec also starts a stopped service. */
+export type PlannedSpecs = ReadonlyMap<string, ServiceSpec | null>;
+
+/** Pure: the state of the view, or the one that it has after the planned changes. Scans all services and secrets. */
+export function guardedState(view: StoreView, planned: PlannedSpecs = new Map()): GuardedState {
+  const existing = [...view.all("service")]
+    .filter(
+      ({ spec, pendingDelete }) => !pendingDelete && (isRouted(spec) || planned.has(nameOf(spec))),
+    )
+    .sort(
+      (a, b) =>
+        timestampMs(a.meta?.createdAt) - timestampMs(b.meta?.createdAt) || (a.id < b.id ? -1 : 1),
+    );
+  const services = new Map(
+    existing.map(({ spec, stopped }) => [nameOf(spec), routedService(spec, stopped)]),
+  );
+  for (const [name, spec] of planned) services.set(name, routedService(spec));
+  return {
+    services: [...services.values()].filter(({ routes }) => routes.length > 0),
+    certificates: [...view.all("secret")].filter(
+      ({ spec, superseded }) => !superseded && isCertificateSecret(spec),
+    ),
+    users: view.cluster()?.users?.users ?? [],
+  };
+}
+
+export function plannedByRelease(steps: readonly ReleaseStep[]): PlannedSpecs {
+  return new Map(
+    steps.filter(({ action }) => action !== "STEP_KEEP").map(({ name, spec }) => [name, spec]),
+  );
+}
+
+/** Pure: the state after all writes that a dry run describes. */
+export function stateAfterDryRun(
+  view: StoreView,
+  { services, removedServiceIds, stoppedServices, secrets }: DryRunRequest,
+): GuardedState {
+  const state = guardedState(
+    view,
+    new Map([
+      ...removedServiceIds.map((id) => [nameOf(view.get("service", id)?.spec), null] as const),
+      ...services.map((spec) => [nameOf(spec), spec] as const),
+    ]),
+  );
+  const replaced = new Set(secrets.map(nameOf));
+  return {
+    ...state,
+    services: state.services.map((service) =>
+      stoppedServices.includes(service.name) ? { ...service, wantsTasks: false } : service,
+    ),
+    certificates: [
+      ...state.certificates.filter(({ spec }) => !replaced.has(nameOf(spec))),
+      ...secrets.filter(isCertificateSecret).map((spec) => ({ spec })),
+    ],
+  };
+}
+
+function routedService(spec: ServiceSpec | null, isStopped = false): RoutedService {
+  // The autoscaler overrides the number in the spec.
+  const isScaledToZero = spec?.replicated?.replicas === 0 && !policyTextOf(spec);
+  return {
+    name: nameOf(spec),
+    stack: stackOfSpec(spec),
+    routes: routesOf(spec?.annotations?.labels),
+    wantsTasks: !isStopped && !isScaledToZero,
+  };
+}
+
+function nameOf(spec: Pick<ServiceSpec, "annotations"> | null | undefined): string {
+  return spec?.annotations?.name ?? "";
+}

@@ -1,0 +1,31 @@
+import { fewNames, groupBy } from "../../../../base/lists.ts";
+import type { Problem } from "../../../../gen/skep/Problem.ts";
+import { stackOfSpec } from "../../../../model/releases.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { describeDefect } from "../../certificates/certificate-defect.ts";
+import { RoutedHosts } from "../../certificates/routed-hosts.ts";
+import { problemOf } from "./problem.ts";
+
+/** Pure: the sites whose certificate clients reject since a secret has changed. Those of one stack and cause are one problem. */
+export function certificateDefectProblems(view: StoreView): Problem[] {
+  const defects = [...view.all("certificate")].flatMap(({ id, defect }) =>
+    defect ? { host: id, defect } : [],
+  );
+  if (defects.length === 0) return [];
+  const services = new RoutedHosts().all(view);
+  const sites = defects
+    .map((site) => ({ ...site, stack: stackOfSpec(services.get(site.host)?.spec) }))
+    .sort((a, b) => (a.host < b.host ? -1 : 1));
+  return [
+    ...groupBy(sites, ({ stack, defect }) => `${stack} ${defect.kind} ${defect.secret}`).values(),
+  ].map((group) => {
+    const [{ host, stack, defect }] = group;
+    const { cause, advice } = describeDefect(defect);
+    const text = `visitors of ${fewNames(group.map((site) => site.host))} get a certificate error, because ${cause}; ${advice}; run "skep secret update ${defect.secret} FILE"`;
+    const subject = { object: "site", objectId: host, name: host, stack };
+    return {
+      ...problemOf(subject, "certificate", text, "certificate-defect"),
+      severity: "critical",
+    };
+  });
+}
