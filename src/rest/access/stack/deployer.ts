@@ -101,7 +101,7 @@ export class Deployer {
     const [stack, action] = [stackOf(spec), `${verb} ${nameOf(spec)}`];
     this.require([
       stack === ""
-        ? admin(`${action} without the label ${stackLabel}=STACK`)
+        ? admin(`${action} without the label ${stackLabel}`)
         : { right: `deploy=${stack}`, action },
     ]);
   }

@@ -23,12 +23,12 @@ export async function judgeBuild(
 
 // A tag means the same for the whole cluster, so a foreign one would change what others run and build on.
 function* buildNeeds(
-  { tags, networkMode, limits }: BuildRequest,
+  { tags, networkMode, limits, deploy }: BuildRequest,
   deployer: Deployer,
   names: StackNames,
   services: readonly ServiceSpec[],
 ): Iterable<Need> {
-  const way = "name it STACK-NAME, as `skep deploy` does for a service without `image`";
+  const way = `begin its name with ${deploy ? `"${deploy.stack}-"` : "that of your stack and a dash"}, as \`skep deploy\` does for a service without \`image\``;
   if (tags.length === 0) yield admin(`build an image without a tag; ${way}`);
   for (const tag of tags) {
     const repository = repositoryOf(tag);
