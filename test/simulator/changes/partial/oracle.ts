@@ -66,8 +66,8 @@ export class Oracle {
         ...wanted,
         ...select(before[owner]?.values, "image"),
       });
-      const options =
-        hasFlag && flag === "--no-build" ? [withImageOf(name), withImageOf(builder)] : [wanted];
+      // As in Compose, --no-build also holds for dependencies.
+      const options = flag === "--no-build" ? [withImageOf(name), withImageOf(builder)] : [wanted];
       // A deploy that leaves out the builder may take the stack's last build.
       if (!covered.includes(builder)) options.push(withImageOf(builder));
       checkValues("a deploy", name, after[name]?.values, options);
@@ -218,12 +218,22 @@ export class Oracle {
       const overridden = Object.keys({ ...given.shell, ...given.buildArgs }).filter(
         (name) => name in this.stored,
       );
-      checkNotWarned(warnings, [...overridden, ...(skipsBuilds ? buildVariables : [])]);
+      // They also name a --build-arg that the running image had.
+      const hadArgument = Object.values(before).some(({ values }) =>
+        values["image FLAVOR"]?.startsWith("argument-"),
+      );
+      checkNotWarned(warnings, [
+        ...overridden,
+        ...(hadArgument ? ["FLAVOR"] : []),
+        ...(skipsBuilds ? buildVariables : []),
+      ]);
     }
     for (const [name, inputs] of previous) {
       const [old = {}, actual] = [before[name]?.values, after[name]?.values];
       for (const [source, corrected] of differingSources(inputs, given)) {
         if (!differingSources(last, given).has(source)) continue;
+        // A return to the stored value is what `env set` has asked for.
+        if (source in this.stored && !(source in given.shell)) continue;
         const [wanted, intended] = [this.#evaluate(name, given), this.#evaluate(name, corrected)];
         const changed = Object.keys({ ...old, ...actual }).filter(
           (key) => actual && wanted[key] !== intended[key] && old[key] !== actual[key],

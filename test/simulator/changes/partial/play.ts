@@ -197,11 +197,15 @@ export class PartialPlay {
       this.story.push(`  ${name} is pending for ${list}`);
       this.events.push("pending");
     }
-    if (action.kind === "deploy" && !action.named && action.flag !== "--no-build")
-      assert.ok(
-        pending.size === 0,
-        `a whole deploy leaves a value pending: ${[...pending.keys()]}`,
-      );
+    if (action.kind === "deploy" && !action.named && action.flag !== "--no-build") {
+      // A stored value that this deploy has overridden does not run, so it may be pending.
+      const { shell, buildArgs } = this.#checkout(action).inputs;
+      for (const name of pending.keys())
+        assert.ok(
+          name in shell || name in buildArgs,
+          `a whole deploy leaves a value pending: ${name}`,
+        );
+    }
     this.#oracle.checkPending(pending, this.#services);
   }
 

@@ -66,9 +66,14 @@ function drawAction(random: Random, earlier: readonly Action[]): Action {
   });
   const stop: Action = { kind: "stop", services };
   const reversal = reversals.length > 0 ? pick(...reversals) : stop;
+  const rollback: Action = {
+    kind: "rollback",
+    back: pick(1, 1, 2, 3),
+    keepsVariables: pick(true, false),
+  };
   return pick<Action>(
     ...[deploy, deploy, deploy, deploy, set, set, set, set, stop, reversal, reversal],
-    { kind: "rollback", back: pick(1, 1, 2, 3), keepsVariables: pick(true, false) },
+    ...(earlier.length > 2 ? [rollback, rollback, rollback] : []),
     { kind: "run", service: pick("web", "worker"), builds: pick(true, true, false) },
     { kind: "stray" },
     { kind: "second stack" },
