@@ -7,7 +7,7 @@ import { IdentityUpdater } from "../keys/identity-updater.ts";
 import type { HostingNode } from "./manager-role.ts";
 import type { NodeRefusal } from "./node-refusal.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
-import { hasOtherRole, isRenewalDue } from "./wanted-role.ts";
+import { hasOtherRole, isRecordOutdated, isRenewalDue } from "./wanted-role.ts";
 
 interface CertifiedNode
   extends Pick<HostingNode, "identity" | "record" | "channels" | "managers" | "session"> {
@@ -23,6 +23,8 @@ export class CertificateKeeper {
   readonly #node: CertifiedNode;
   readonly #updater: IdentityUpdater;
   readonly #log: Logger;
+  /** The last stored certificate that a renewal was requested for. The renewer retries by itself. */
+  #outdatedPem = "";
 
   constructor(node: CertifiedNode, { vault, clock, random, log }: NodeRunnerDeps) {
     const { identity } = node;
@@ -49,6 +51,14 @@ export class CertificateKeeper {
     const { identity, record } = this.#node;
     const current = { role: identity.current().role, raftId: record.state.raftId };
     if (isRenewalDue(before, message, current)) this.renewer.renewNow();
+    const storedPem = message.node?.certificate?.certificate.toString() ?? "";
+    if (
+      storedPem !== this.#outdatedPem &&
+      isRecordOutdated(storedPem, identity.current().certificatePem)
+    ) {
+      this.#outdatedPem = storedPem;
+      this.renewer.renewNow();
+    }
     this.#updater.trust(message.rootCa.toString()).catch((error: unknown) => {
       this.#log.warn(
         { err: errorMessage(error) },

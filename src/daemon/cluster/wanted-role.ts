@@ -1,3 +1,4 @@
+import { readCertificate, validityOf } from "../../ca/x509/certificate.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
 import type { NodeRoleName } from "../../rpc/roles.ts";
@@ -18,6 +19,18 @@ export interface OwnRole {
 export function isRenewalDue(before: AssignedRole, now: AssignedRole, current: OwnRole): boolean {
   const mustJoin = mustRejoinRaft(now, current.raftId) && !mustRejoinRaft(before, current.raftId);
   return mustJoin || hasOtherRole(now, current.role) || isAskedToRenew(before, now);
+}
+
+/**
+ * Pure: whether the cluster has stored an older certificate than the node's, as after a manager has issued its own
+ * without a leader. Expiry problems and the proof of an expired certificate go by the stored one, which only a renewal
+ * through the leader replaces.
+ */
+export function isRecordOutdated(storedPem: string, ownPem: string): boolean {
+  if (storedPem === "" || storedPem === ownPem) return false;
+  const issuedMs = (pem: string) =>
+    validityOf(readCertificate(pem, "the node's certificate")).fromMs;
+  return issuedMs(storedPem) < issuedMs(ownPem);
 }
 
 /** Pure: whether the cluster wants this node in another role than that of its certificate. */

@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { X509Certificate } from "node:crypto";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { issueCertificate } from "../../../src/ca/issuing/issue-certificate.ts";
 import { createRootCa } from "../../../src/ca/issuing/root-ca.ts";
 import { createKeyAndCsr } from "../../../src/ca/x509/csr.ts";
+import { shiftedClock } from "../../support/cluster/shifted-clock.ts";
 import {
   getJson,
   joinSwarm,
@@ -18,11 +20,11 @@ import { until } from "../../support/until.ts";
 const dayMs = 86_400_000;
 
 describe("a node whose certificate expired while it was down", function () {
-  this.timeout(60_000);
+  this.timeout(180_000);
   let cluster: TestCluster;
 
   before(async () => {
-    cluster = await TestCluster.create({ managers: 0, spares: 2 });
+    cluster = await TestCluster.create({ managers: 0, spares: 3 });
   });
 
   after(async () => {
@@ -59,5 +61,28 @@ describe("a node whose certificate expired while it was down", function () {
       return membership.LocalNodeState === "error" ? membership.Error : undefined;
     });
     assert.match(said, /leave and join again/);
+  });
+
+  it("is not called expired after it has issued its own, as the only manager", async () => {
+    const manager = must(cluster.spares[2], "a daemon");
+    // TLS goes by the machine's clock, so the swarm is founded in the past, with certificates that end in a moment.
+    const leftMs = 20_000;
+    await manager.stop();
+    await manager.start(shiftedClock(manager.host, leftMs - 90 * dayMs).prefix);
+    await skep(manager, "swarm", "init");
+    await manager.stop();
+    const file = join(manager.host.stateDir, "d/swarm/certificates/swarm-node.crt");
+    const endMs = Date.parse(new X509Certificate(readFileSync(file)).validTo);
+    await until("the certificate's end", 2 * leftMs, () => Date.now() > endMs + 1_000);
+    await manager.start();
+    await until("its own certificate", 60_000, () =>
+      readFileSync(manager.logFile, "utf8").includes("issued itself a new certificate"),
+    );
+    await until(
+      "no problem",
+      30_000,
+      async () => (await manager.skep("status")).exitCode === 0,
+      1_000,
+    );
   });
 });
