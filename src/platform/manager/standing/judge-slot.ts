@@ -24,7 +24,7 @@ export const patienceMs = 300_000;
 /** So many failures of one slot in a row, within `loopWindowMs`, are a crash loop. */
 const loopFailures = 3;
 const loopWindowMs = 1_800_000;
-/** The loop is over when a task has run this long, and twice as long as any of those that failed. */
+/** The loop is over when a task has run this long, and twice as long as the last two that failed. */
 const recoveredMs = 60_000;
 
 export type SlotVerdict =
@@ -69,7 +69,10 @@ export function crashOf(slot: Slot, nowMs: number): Task | undefined {
   if (!ended.every((task) => haveSameSpec(task, current))) return undefined;
   if (observedState(current) !== "RUNNING") return getsMoreTime(current) ? undefined : last;
   const hasRunMs = nowMs - (runningAtMs(current) ?? nowMs);
-  return hasRunMs < Math.max(recoveredMs, 2 * Math.max(...ended.map(lifeOf))) ? last : undefined;
+  // The first of them may have run for weeks before the loop began.
+  return hasRunMs < Math.max(recoveredMs, 2 * Math.max(...ended.slice(1).map(lifeOf)))
+    ? last
+    : undefined;
 }
 
 /** For how many milliseconds a task has run before its end. */
