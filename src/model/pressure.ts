@@ -29,3 +29,8 @@ export function strainsOf({ description, status }: Node): readonly Strain[] {
 export function diskFaultIn(shortages: readonly Shortage[]): Shortage | undefined {
   return shortages.find(({ resource }) => isDiskFault(resource));
 }
+
+/** Whether the shortage is of disk space or inodes, or is a disk's fault. */
+export function isOfDisk({ resource }: Shortage): boolean {
+  return /disk|inodes/i.test(resource);
+}

@@ -2,7 +2,18 @@ import type { Service } from "../gen/skep/Service.ts";
 import { toTimestamp } from "./time.ts";
 
 /** Pure: the service after a stop or a start. Its spec stays, so a deploy sees no difference in it. */
-export function withStopped(service: Service, stopped: boolean, nowMs: number): Service {
+export function withStopped(service: Service, stopped: boolean, nowMs: number, user = ""): Service {
   if (Boolean(service.stopped) === stopped) return service;
-  return { ...service, stopped, ...(!stopped && { startedAt: toTimestamp(nowMs) }) };
+  const { stopRecord, _stopRecord, ...rest } = service;
+  const at = toTimestamp(nowMs);
+  return { ...rest, stopped, ...(stopped ? { stopRecord: { user, at } } : { startedAt: at }) };
+}
+
+/** Whether the service is meant to have no tasks. */
+export function isSwitchedOff(service: Service): boolean {
+  return Boolean(service.pendingDelete || service.stopped) || isScaledToZero(service);
+}
+
+export function isScaledToZero({ spec }: Service): boolean {
+  return spec?.replicated?.replicas === 0;
 }

@@ -181,7 +181,7 @@ describe("skep adopt beside two Docker Engines", function () {
       worker.docker("run", "--rm", "-v", "blog_data:/d", "postgres-standin:15", "true");
     assert.match(failed("run", await run()), /has changed in Docker since it was adopted/);
     await blog.skep("adopt blog");
-    const unfinished = /volume blog_data .*is an unfinished copy of Docker's.*skep adopt blog/;
+    const unfinished = /volume blog_data .*is an unfinished copy of Docker's.*skep adopt blog/s;
     assert.match(failed("run", await run()), unfinished);
     assert.match(await blog.skep("deploy --detach --resolve-image never"), unfinished);
     const status = async () => (await blog.run("status")).stdout;

@@ -7,7 +7,7 @@ import type { Problem } from "../../src/gen/skep/Problem.ts";
 import { featureNames } from "../../src/model/features/features.ts";
 import type { Sightings } from "../../src/platform/manager/health/alerts/plan-message.ts";
 import { observe, planMessage } from "../../src/platform/manager/health/alerts/plan-message.ts";
-import { findProblems } from "../../src/platform/manager/health/problems/find-problems.ts";
+import { listProblems } from "../../src/platform/manager/health/problems/find-problems.ts";
 import { boundsReconciler } from "../../src/platform/manager/monitoring/metrics/routes/bounds-reconciler.ts";
 import { RouteRecords } from "../../src/platform/manager/monitoring/metrics/routes/route-records.ts";
 import { StrainWatch } from "../../src/platform/worker/measures/strain-watch.ts";
@@ -151,7 +151,7 @@ async function alertsOf(
   for (let at = 0; at < seconds; at += step) {
     clock.advance(1_000 * step);
     for (const act of [serve, measure, reboot]) await act(at);
-    const problems = [...findProblems(store.view(), clock.now())].flat();
+    const problems = await listProblems(store.view(), clock);
     const moment = { problems, told, afterMs: 1_000 * minute, nowMs: clock.monotonic() };
     sightings = observe(sightings, moment);
     told.push(...planMessage(sightings, moment).begun);

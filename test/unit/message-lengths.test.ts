@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { clauseLengthMax, clausesOf, layOutMessage } from "../../src/cli/text/message-layout.ts";
+import { clauseLengthMax, clausesOf, layOutMessage } from "../../src/base/message-layout.ts";
 import { projectRoot } from "../support/cluster/test-daemon.ts";
 
 const source = join(projectRoot, "src");

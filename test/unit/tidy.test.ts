@@ -79,6 +79,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     "client/routes",
     "client/timeline",
     "cli/logs/seen-lines.ts",
+    "cli/output/problem-groups.ts",
     "cli/output/risk-lines.ts",
     "cli/text/local-time.ts",
     "cli/output/units.ts",

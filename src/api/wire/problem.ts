@@ -15,6 +15,10 @@ export interface ProblemJson {
   readonly Text: string;
   /** "critical" if visitors or data are affected now, or the swarm cannot act. Older daemons omit it. */
   readonly Severity?: "critical" | "warning";
+  /** Set for a critical problem whose service or site does not serve at all. */
+  readonly IsOutage?: boolean;
+  /** Set for a consequence: the ID of its root cause, which it follows in the list. A deployer's list may lack that. */
+  readonly CauseID?: string;
   /** When it began. Absent if that is not known. */
   readonly Since?: string;
   /** Until then it sends no alert. Absent unless it is silenced. */
@@ -29,6 +33,8 @@ export interface ProblemsJson {
     readonly Kind: string;
     readonly Name: string;
     readonly Until: string;
+    /** The highest level that it silences. Absent if it was set before its problems began. */
+    readonly UpTo?: "warning" | "critical" | "outage";
   }[];
 }
 
@@ -39,6 +45,8 @@ export interface SilenceSpecJson {
   readonly Name?: string | undefined;
   /** How long a new silence lasts, in nanoseconds. */
   readonly For?: number | undefined;
+  /** Also silences problems and consequences that are worse than the present ones. */
+  readonly EvenIfWorse?: boolean | undefined;
 }
 
 /** An item of GET /services/ID/failures, which is not part of Docker's API. The oldest comes first. */

@@ -1,9 +1,11 @@
 import type { Command } from "commander";
-import type { ProblemsJson } from "../../api/wire/problem.ts";
+import type { ProblemJson, ProblemsJson } from "../../api/wire/problem.ts";
 import { elapsedInWords } from "../../base/elapsed.ts";
+import { clausesOf } from "../../base/message-layout.ts";
 import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
+import { problemGroups } from "../output/problem-groups.ts";
 
-import { printReport } from "../output/problem-report.ts";
+import { printFormatted } from "../output/problem-report.ts";
 import { formatAge } from "../output/units.ts";
 import type { OpenSession } from "../session.ts";
 import { formatTable } from "../text/table.ts";
@@ -17,30 +19,46 @@ export function addStatusCommand(program: Command, open: OpenSession): void {
     .action(async ({ format = "" }: { format?: string }) => {
       const session = open();
       const load = () => session.client.swarm.problems().catch(explainOldDaemon("skep status"));
-      await printReport(session, format, load, (report) => statusText(report, session.now()));
+      const { Problems } = await printFormatted(session, format, load, (report) =>
+        statusText(report, session.now()),
+      );
+      const { length } = problemGroups(Problems);
+      if (length > 0) throw new Error(`${length} problem${length === 1 ? "" : "s"} found`);
     });
 }
 
 function statusText({ Problems, Silences = [] }: ProblemsJson, nowMs: number): string {
-  const rows = Problems.map(({ Kind, Severity = "-", Since, SilencedUntil, Text }) => [
-    Kind,
-    SilencedUntil ? `${Severity}, silenced` : Severity,
-    Since ? formatAge(nowMs - Date.parse(Since)) : "-",
-    Text,
-  ]);
-  const silences = Silences.map(({ Kind, Name, Until }) => [
+  const silences = Silences.map(({ Kind, Name, Until, UpTo = "-" }) => [
     Name || "any",
     Kind || "any",
     elapsedInWords(Date.parse(Until) - nowMs),
+    UpTo,
   ]);
   const crashing = Problems.find(({ Kind }) => Kind === "crash-loop" || Kind === "memory-kills");
   return [
-    rows.length > 0
-      ? formatTable(["KIND", "SEVERITY", "BEGAN", "PROBLEM"], rows)
-      : "No problems found.",
-    silences.length > 0 && formatTable(["SILENCED", "KIND", "ENDS IN"], silences),
+    Problems.length > 0 ? problemTable(Problems, nowMs) : "No problems found.",
+    silences.length > 0 && formatTable(["SILENCED", "KIND", "ENDS IN", "UP TO"], silences),
     crashing && `"skep service failures ${crashing.Name}" shows the last log lines.`,
   ]
     .filter(Boolean)
     .join("\n\n");
+}
+
+function problemTable(problems: readonly ProblemJson[], nowMs: number): string {
+  const rows = problemGroups(problems).flatMap((group) =>
+    group.flatMap(({ Kind, Severity = "-", Since, SilencedUntil, Text }, index) => {
+      const [summary, ...advice] = clausesOf(Text);
+      const branch = index === 0 ? "" : "\\_ ";
+      return [
+        [
+          Kind,
+          SilencedUntil ? `${Severity}, silenced` : Severity,
+          Since ? formatAge(nowMs - Date.parse(Since)) : "-",
+          branch + summary,
+        ],
+        ...advice.map((line) => ["", "", "", " ".repeat(branch.length + 2) + line]),
+      ];
+    }),
+  );
+  return formatTable(["KIND", "SEVERITY", "BEGAN", "PROBLEM"], rows);
 }

@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { clausesOf } from "../../base/message-layout.ts";
 import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { parseDuration } from "../../project/values/values.ts";
@@ -6,6 +7,12 @@ import { suggestServices } from "../project/service-suggestions.ts";
 import { fullServiceNames, fullVolumeNames, serviceStacks } from "../project/short-names.ts";
 import type { OpenSession, Session } from "../session.ts";
 import { volumesIfKnown } from "../volumes/volume-calls.ts";
+
+interface SilenceFlags {
+  readonly kind?: string;
+  readonly for?: string;
+  readonly evenIfWorse?: boolean;
+}
 
 const nameHelp = "the name of a node, service, volume, site or stack (default: any)";
 const kindHelp = 'a kind of problem, as "skep status" shows it (default: any)';
@@ -19,15 +26,18 @@ export function addSilenceCommands(swarm: Command, open: OpenSession): void {
     .argument("[name]", nameHelp)
     .option("--kind <kind>", kindHelp)
     .option("--for <duration>", "how long the silence lasts, at most 30d (default: 1h)")
+    .option("--even-if-worse", "stay silent if the problems get worse or cause an outage")
     .action(
       async (
         name: string | undefined,
-        { kind: Kind, for: time = "1h" }: { kind?: string; for?: string },
+        { kind: Kind, for: time = "1h", evenIfWorse: EvenIfWorse }: SilenceFlags,
       ) => {
         const For = parseDuration("--for", time);
         const session = open();
         const Name = name && (await fullNameOf(session, name));
-        const { Problems } = await session.client.swarm.silence({ Kind, Name, For }).catch(explain);
+        const { Problems, Silences } = await session.client.swarm
+          .silence({ Kind, Name, For, EvenIfWorse })
+          .catch(explain);
         if (Name && Problems.length === 0 && !(await isKnown(session, Name)))
           session.warn(
             `no node, service, volume, site or stack is named ${Name} at the moment${await suggestServices(session, [Name])}`,
@@ -35,7 +45,10 @@ export function addSilenceCommands(swarm: Command, open: OpenSession): void {
         session.print(
           `The silence lasts for ${time}. It covers ${Problems.length > 0 ? "these problems:" : "no problem at the moment."}`,
         );
-        for (const { Text } of Problems) session.print(`  ${Text}`);
+        for (const { Text } of Problems) session.print(`  ${clausesOf(Text)[0]}`);
+        // The newest silence comes last.
+        if ((Silences?.at(-1)?.UpTo ?? "outage") !== "outage")
+          session.print("If they get worse, an alert is sent, unless you add --even-if-worse.");
       },
     );
   swarm

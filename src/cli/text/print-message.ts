@@ -1,5 +1,5 @@
+import { layOutMessage } from "../../base/message-layout.ts";
 import { escapeControlInLines } from "./escape-control.ts";
-import { layOutMessage } from "./message-layout.ts";
 
 /** Writes an error or warning to standard error. Hidden values must be masked before, because a break may split them. */
 export function printMessage(message: string): void {

@@ -1,7 +1,9 @@
 import "./problems.css";
+import type { ComponentChild } from "preact";
 import type { ProblemJson } from "../../api/wire/problem.ts";
+import { clausesOf } from "../../base/message-layout.ts";
 import { href } from "../navigation/location.ts";
-import { byUrgency, problemTone } from "../state/problems.ts";
+import { byUrgency, matchingGroups, problemTone } from "../state/problems.ts";
 import { useProblems } from "../state/use-problems.ts";
 import { Card } from "./page.tsx";
 import { Status } from "./status.tsx";
@@ -12,26 +14,43 @@ const shownMax = 4;
 
 /** The list of `skep status`. It is left out while it is empty or cannot be read. */
 export function Problems({ matches }: { readonly matches: (problem: ProblemJson) => boolean }) {
-  const problems = byUrgency(useProblems().filter(matches));
-  const [worst] = problems;
+  const groups = matchingGroups(useProblems(), matches);
+  const [worst] = byUrgency(groups.flat());
   if (worst === undefined) return null;
-  const rows = problems.map((problem) => <Row key={problem.ID} problem={problem} />);
+  const rows = groups.map(
+    ([cause, ...consequences]) =>
+      cause && <Row key={cause.ID} problem={cause} consequences={consequences} />,
+  );
   return (
     <div class={`problems ${worst.SilencedUntil ? "idle" : problemTone(worst)}`}>
       <Card title="Needs attention">
-        {rows.slice(0, shownMax)}
-        {rows.length > shownMax && (
-          <details>
-            <summary class="muted">and {rows.length - shownMax} more</summary>
-            {rows.slice(shownMax)}
-          </details>
-        )}
+        <Folded rows={rows} />
       </Card>
     </div>
   );
 }
 
-function Row({ problem }: { readonly problem: ProblemJson }) {
+function Folded({ rows }: { readonly rows: readonly ComponentChild[] }) {
+  return (
+    <>
+      {rows.slice(0, shownMax)}
+      {rows.length > shownMax && (
+        <details>
+          <summary class="muted">and {rows.length - shownMax} more</summary>
+          {rows.slice(shownMax)}
+        </details>
+      )}
+    </>
+  );
+}
+
+interface RowProps {
+  readonly problem: ProblemJson;
+  readonly consequences?: readonly ProblemJson[];
+}
+
+function Row({ problem, consequences = [] }: RowProps) {
+  const [summary, ...advice] = clausesOf(problem.Text);
   const { Severity = "problem", Since, SilencedUntil } = problem;
   const link = linkOf(problem);
   const name = <strong>{problem.Name}</strong>;
@@ -47,7 +66,15 @@ function Row({ problem }: { readonly problem: ProblemJson }) {
         )}
         {SilencedUntil && <span class="tag">silenced until {timeText(SilencedUntil)}</span>}
       </p>
-      <p class="muted">{problem.Text}</p>
+      <p class="muted">{summary}</p>
+      {advice.map((line) => (
+        <p key={line} class="hint">
+          {line}
+        </p>
+      ))}
+      <Folded
+        rows={consequences.map((consequence) => <Row key={consequence.ID} problem={consequence} />)}
+      />
     </div>
   );
 }

@@ -1,4 +1,5 @@
 import type { ProblemJson } from "../../api/wire/problem.ts";
+import { problemGroups } from "../../cli/output/problem-groups.ts";
 import type { Health, Tone } from "./health.ts";
 
 /** Pure: a problem of an older manager has no severity, and counts as critical. */
@@ -8,9 +9,20 @@ export function problemTone({ Severity }: ProblemJson): Tone {
 
 /** Pure: critical problems come first, and silenced ones last. */
 export function byUrgency(problems: readonly ProblemJson[]): ProblemJson[] {
-  const rank = (one: ProblemJson) =>
-    (one.SilencedUntil ? 2 : 0) + Number(one.Severity === "warning");
   return [...problems].sort((a, b) => rank(a) - rank(b));
+}
+
+/** Pure: the matching problems with their causes, and all consequences of a matching cause. Urgent groups come first. */
+export function matchingGroups(
+  problems: readonly ProblemJson[],
+  matches: (problem: ProblemJson) => boolean,
+): ProblemJson[][] {
+  const groups = problemGroups(problems).flatMap(([cause, ...consequences]) => {
+    if (cause === undefined) return [];
+    const shown = matches(cause) ? consequences : consequences.filter(matches);
+    return matches(cause) || shown.length > 0 ? [[cause, ...shown]] : [];
+  });
+  return groups.sort((a, b) => Math.min(...a.map(rank)) - Math.min(...b.map(rank)));
 }
 
 /** Pure: an object that has problems does not look healthy, even if they are silenced. */
@@ -18,4 +30,8 @@ export function withProblems(health: Health, own: readonly ProblemJson[]): Healt
   if (health.tone !== "good" || own.length === 0) return health;
   const tone = own.map(problemTone).includes("bad") ? "bad" : "busy";
   return { tone, text: `${health.text}, ${own.length} problem${own.length > 1 ? "s" : ""}` };
+}
+
+function rank({ SilencedUntil, Severity }: ProblemJson): number {
+  return (SilencedUntil ? 2 : 0) + Number(Severity === "warning");
 }

@@ -17,7 +17,7 @@ export function stopServiceMethods(deps: ControlDeps) {
     setServiceStopped: (request) =>
       guardedUpdate(deps, request, (tx) => {
         const service = resolve(tx, "service", request.ref);
-        const changed = withStopped(service, request.stopped, deps.clock.now());
+        const changed = withStopped(service, request.stopped, deps.clock.now(), request.user);
         if (changed !== service) {
           admit(tx, service);
           tx.update("service", changed);

@@ -34,7 +34,8 @@ function silence(begins: boolean) {
   return async (request: RestRequest, { backend }: RestContext): Promise<Reply> => {
     const body = new JsonObject(await readJson(request));
     const duration = begins ? (readDuration(body, "For") ?? {}) : null;
-    const wanted = { kind: body.text("Kind"), name: body.text("Name"), duration };
+    const evenIfWorse = body.flag("EvenIfWorse");
+    const wanted = { kind: body.text("Kind"), name: body.text("Name"), duration, evenIfWorse };
     return ok(problemsJson(await backend.cluster.setSilence(wanted).catch(explain)));
   };
 }

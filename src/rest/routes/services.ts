@@ -204,9 +204,15 @@ function setPaused(paused: boolean): Route["handler"] {
 
 // Not part of Docker's API.
 function setStopped(stopped: boolean): Route["handler"] {
-  return async (request, { backend }) => {
+  return async (request, context) => {
     const ref = param(request, "id");
-    const call = backend.cluster.setServiceStopped({ ref, stopped, ...guardOf(request) });
+    const { user } = handEdit(request, context, []);
+    const call = context.backend.cluster.setServiceStopped({
+      ref,
+      stopped,
+      user,
+      ...guardOf(request),
+    });
     const answer = await clusterGet("service", ref, call.catch(rethrowFindings));
     return withWarnings(empty(200), findingWarnings(answer));
   };

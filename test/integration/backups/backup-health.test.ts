@@ -37,7 +37,7 @@ describe("a repository that loses data", function () {
   after(() => shop?.cluster.destroy());
 
   it("is missed before the first backup is due", async () => {
-    await shop.untilStatus(/backup of volume shop_db cannot be made: .*no repository/);
+    await shop.untilStatus(/backup of volume shop_db cannot be made.*no repository/s);
     await shop.setRepository();
     await shop.untilStatus(fine);
     const isChecked = async () => /Last check:.*no damage/.test((await repository("show")).stdout);
@@ -84,7 +84,7 @@ describe("a repository that loses data", function () {
     rmSync(shop.repository, { recursive: true });
     await plainRestic(shop.repository, shop.passwordFile, "init");
     assert.equal((await repository("check")).exitCode, 1);
-    await shop.untilStatus(/is gone or was replaced.*repository set/);
+    await shop.untilStatus(/is gone or was replaced.*repository set/s);
     assert.doesNotMatch(await shop.run("volume ls --cluster --format={{.LastBackup}}"), /ago/);
     await shop.run("swarm repository set");
     await until("a backup", 240_000, async () => (await shop.backups()).length > 0, 2_000);

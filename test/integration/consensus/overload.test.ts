@@ -31,7 +31,7 @@ describe("managers that are starved", function () {
 
   it("report their elections, and then keep a slow leader, but not a dead one", async () => {
     for (let turn = 0; turn < 3; turn += 1) assert.ok(await starveLeader(true));
-    const report = /3 recent elections .* starved of CPU or paused on /;
+    const report = /3 recent elections .* starved of CPU or paused on /s;
     const leader = await cluster.leader();
     const other = cluster.otherManager(leader);
     const isReported = async () => report.test((await other.skep("status")).stdout);

@@ -95,7 +95,7 @@ describe("edits of a project with data", function () {
     await until(
       "the reason",
       120_000,
-      async () => /written by service ren_db.*--prune/.test((await project.run("status")).stdout),
+      async () => /written by service ren_db.*--prune/s.test((await project.run("status")).stdout),
       1_000,
     );
     assert.match(await project.skep(`${deploy} -p ren`, 1), /ren_db.*--prune/);

@@ -38,7 +38,7 @@ describe("a database that starts more slowly than its health check allows", func
     writeFileSync(mark, "");
     const { id } = must((await cluster.containersOf("shop_db"))[0], "its container");
     await cluster.first.api("POST", `/containers/${id}/kill`);
-    const why = /waiting for its health check to pass; it gets 5 minutes, because .* its data/;
+    const why = /waiting for its health check to pass;?\s+it gets 5 minutes, because .* its data/;
     await until(
       "the reason",
       120_000,

@@ -152,7 +152,7 @@ describe("problems, the webhook and records of failures", function () {
     const leader = await cluster.leader();
     const other = cluster.otherManager(leader);
     await leader.stop("SIGKILL");
-    await untilTold(/PROBLEM: the quorum is at risk: 2 of 3/);
+    await untilTold(/(PROBLEM:|↳) the quorum is at risk: 2 of 3/);
     assert.ok((await getJson<FailureJson[]>(other, "/services/crash/failures"))[0]?.Log[0]);
     await other.api("DELETE", "/services/crash");
     await untilTold(/OVER: service crash/);
@@ -169,7 +169,7 @@ describe("problems, the webhook and records of failures", function () {
     const { exitCode, stdout } = await must(last, "the last manager").skep("status");
     assert.match(
       stdout,
-      /^no-leader +critical .*the swarm has no leader.*2 of the managers.*--force-new-cluster/m,
+      /^no-leader +critical .*the swarm has no leader.*2 of the managers.*--force-new-cluster/ms,
     );
     assert.equal(exitCode, 1);
     for (const { logFile } of cluster.managers)

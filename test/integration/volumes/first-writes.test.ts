@@ -99,7 +99,7 @@ describe("the first write to an anonymous volume or a project file", function ()
       assertAllAnswered(await load.stop());
     }
     // Only the task that started first on another node has saved a state of its own.
-    await followAdvice(/shop_drained has diverged.*"skep (volume rm [^"]+)"/);
+    await followAdvice(/shop_drained has diverged.*"skep (volume rm [^"]+)"/s);
   });
 
   it("is reported if it happens on both sides of a partition", async () => {

@@ -9,7 +9,7 @@ import { saveHeartbeatError } from "../health/alerts/heartbeat.ts";
 import { callHeartbeat, postMessage } from "../health/alerts/post-message.ts";
 import { nextWebhook, noWebhook, withoutSecret } from "../health/alerts/webhook-setting.ts";
 import { listProblems } from "../health/problems/find-problems.ts";
-import { covers, nextSilences, silencesOf } from "../health/problems/silences.ts";
+import { nextSilences, requestedProblems, silencesOf } from "../health/problems/silences.ts";
 import type { PlatformControlDeps } from "./deps.ts";
 
 type Methods =
@@ -50,15 +50,19 @@ export function problemMethods({
       return { problems: await listProblems(store.view(), clock), silences };
     },
     async setSilence(request) {
+      await readBarrier();
+      const listRequested = async () =>
+        requestedProblems(request, await listProblems(store.view(), clock));
+      const requested = await listRequested();
       await store.update((tx) => {
-        const list = nextSilences(silencesOf(tx, clock.now()), request, clock.now());
+        const list = nextSilences(silencesOf(tx, clock.now()), request, clock.now(), requested);
         tx.update("cluster", {
           ...required(tx.cluster() ?? null, "the cluster"),
           silences: { list },
         });
       });
-      const problems = await listProblems(store.view(), clock);
-      return { problems: problems.filter((problem) => covers(request, problem)) };
+      const silences = { list: silencesOf(store.view(), clock.now()) };
+      return { problems: await listRequested(), silences };
     },
     async listFailures({ ref }) {
       await readBarrier();

@@ -12,11 +12,14 @@ import type { Webhook } from "../../../gen/skep/Webhook.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 import { durationJson, readDuration, timestampJson } from "../fields/time.ts";
 
+const levelNames = ["warning", "critical", "outage"] as const;
+
 export function problemsJson({ problems, silences }: ListProblemsResponse): ProblemsJson {
-  const Silences = (silences?.list ?? []).map(({ kind, name, untilMs }) => ({
+  const Silences = (silences?.list ?? []).map(({ kind, name, untilMs, levelMax }) => ({
     Kind: kind,
     Name: name,
     Until: new Date(untilMs).toISOString(),
+    ...(levelMax && { UpTo: levelNames[levelMax - 1] ?? "outage" }),
   }));
   return { Problems: problems.map(problemJson), ...(Silences.length > 0 && { Silences }) };
 }
@@ -31,6 +34,8 @@ function problemJson(problem: Problem): ProblemJson {
     Stack: problem.stack,
     Text: problem.text,
     ...(problem.severity && { Severity: problem.severity === "critical" ? "critical" : "warning" }),
+    ...(problem.isOutage && { IsOutage: true }),
+    ...(problem.causeId && { CauseID: problem.causeId }),
     ...(problem.sinceMs && { Since: new Date(problem.sinceMs).toISOString() }),
     ...(problem.silencedUntilMs && {
       SilencedUntil: new Date(problem.silencedUntilMs).toISOString(),

@@ -9,6 +9,7 @@ import { noLeaderProblem } from "../problems/node-problems.ts";
 import { withTimes } from "../problems/problem-times.ts";
 import { Heartbeat, type HeartbeatDeps } from "./heartbeat.ts";
 import {
+  hasNews,
   inheritedSightings,
   observe,
   planMessage,
@@ -112,7 +113,7 @@ export class Notifier {
     const sightings = observe(this.#own.sightings, moment);
     this.#own = { sightings, told };
     const news = planMessage(sightings, moment);
-    if (news.begun.length + news.over.length === 0 || !this.#mayPost(webhook)) return;
+    if (!hasNews(news) || !this.#mayPost(webhook)) return;
     if ((await this.#post(webhook, news)) !== "") return;
     this.#own = { sightings: sightingsAfter(sightings, news), told: toldAfter(told, news) };
   }
@@ -134,11 +135,10 @@ export class Notifier {
     this.#ofCluster ??= inheritedSightings(times, clock.now(), moment.nowMs);
     this.#ofCluster = observe(this.#ofCluster, moment);
     const news = planMessage(this.#ofCluster, moment);
-    const hasNews = news.begun.length + news.over.length > 0;
-    if ((!hasNews && webhook.error === "") || !this.#mayPost(webhook)) return;
+    if ((!hasNews(news) && webhook.error === "") || !this.#mayPost(webhook)) return;
     // A problem that came and went while no message arrived has no message of its own.
     const note = "the webhook works again, and may have missed a problem";
-    const message = hasNews ? news : { ...news, note };
+    const message = hasNews(news) ? news : { ...news, note };
     await readBarrier();
     const error = await this.#post(webhook, message);
     if (this.#stopping.signal.aborted && error !== "") return;

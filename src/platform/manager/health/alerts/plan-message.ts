@@ -1,7 +1,19 @@
+import { groupBy } from "../../../../base/lists.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { ProblemTime } from "../../../../gen/skep/ProblemTime.ts";
+import {
+  conditionKeys,
+  coverageBy,
+  levelKey,
+  levelKeys,
+  recoveryMs,
+  retentionMs,
+  rootIdOf,
+  suppressedKey,
+} from "../problems/conditions.ts";
+import { levelOf } from "../problems/levels.ts";
 
-/** What a manager has seen of a problem.  Times are monotonic. */
+/** What a manager has seen of a problem, or of another condition of `conditions.ts`. Times are monotonic. */
 export interface Sighting {
   /** How long the problem was there, without the gaps. */
   readonly presentMs: number;
@@ -25,6 +37,11 @@ export interface Moment {
 export interface News {
   readonly begun: readonly Problem[];
   readonly over: readonly Problem[];
+  /** Problems with an open alert, whose level has risen or fallen. */
+  readonly worse?: readonly Problem[];
+  readonly better?: readonly Problem[];
+  /** The causes of `begun` and `worse` that are no news themselves. */
+  readonly causes?: readonly Problem[];
 }
 
 /** A problem that returns within this time after its end is flapping. */
@@ -52,20 +69,20 @@ export function inheritedSightings(
 
 /** Pure: the sightings after a further look at the cluster. */
 export function observe(before: Sightings, { problems, told, afterMs, nowMs }: Moment): Sightings {
-  const toldIds = idsOf(told);
+  const toldIds = new Set(told.flatMap(levelKeys));
   const next = new Map<string, Sighting>();
   for (const id of toldIds) {
     next.set(id, { presentMs: 0, seenAtMs: nowMs, isPresent: false, relapses: 0 });
   }
   for (const [id, seen] of before) {
     const goneMs = nowMs - seen.seenAtMs;
-    if (toldIds.has(id) || seen.isPresent || goneMs < afterMs) {
+    if (toldIds.has(id) || seen.isPresent || goneMs < retentionMs(id, afterMs)) {
       next.set(id, { ...seen, isPresent: false });
     } else if (seen.relapses > 0 && goneMs < quietMs(seen, afterMs) + relapseMs) {
       next.set(id, { ...seen, presentMs: 0 });
     }
   }
-  for (const { id } of problems) {
+  for (const id of conditionKeys(problems, told)) {
     const { presentMs = 0, relapses = 0 } = next.get(id) ?? {};
     const last = before.get(id);
     const addedMs = last?.isPresent ? nowMs - last.seenAtMs : 0;
@@ -75,49 +92,107 @@ export function observe(before: Sightings, { problems, told, afterMs, nowMs }: M
 }
 
 /**
- * Pure: what the webhook is told now. One fault causes its problems one after the other, and they end like that too.
- * So a message waits for the problems that will soon belong in it, for at most another `afterMs`.
+ * Pure: what the webhook is told now. A problem alerts when it has been at its level for `afterMs`, unless it is
+ * silenced or an open alert covers it. Every alert gets an end.
  */
-export function planMessage(
-  sightings: Sightings,
-  { problems, told, afterMs, nowMs }: Moment,
-): News {
-  const [toldIds, presentIds] = [idsOf(told), idsOf(problems)];
-  const together = (candidates: readonly Problem[], dueForMs: (seen: Sighting) => number) => {
-    const timed = candidates.map((problem) => {
-      const seen = sightings.get(problem.id);
-      return { problem, ms: seen === undefined ? -Infinity : dueForMs(seen) };
-    });
-    const waits = timed.some(({ ms }) => ms < 0 && ms >= -afterMs);
-    if (waits && !timed.some(({ ms }) => ms >= afterMs)) return [];
-    return timed.filter(({ ms }) => ms >= 0).map(({ problem }) => problem);
-  };
+export function planMessage(sightings: Sightings, moment: Moment): Required<News> {
+  const toldIds = idsOf(moment.told);
+  const due = dueProblems(sightings, moment);
+  const [dueIds, rootIds] = [idsOf(due), new Set(due.map(rootIdOf))];
+  const named = moment.problems.filter(({ id }) => dueIds.has(id) || rootIds.has(id));
+  const isNew = ({ id, silencedUntilMs }: Problem) => !toldIds.has(id) && !silencedUntilMs;
   return {
-    begun: together(
-      problems.filter(({ id, silencedUntilMs }) => !toldIds.has(id) && !silencedUntilMs),
-      ({ presentMs }) => presentMs - afterMs,
-    ),
-    over: together(
-      told.filter(({ id }) => !presentIds.has(id)),
-      (seen) => nowMs - seen.seenAtMs - quietMs(seen, afterMs),
-    ),
+    begun: named.filter(isNew),
+    worse: due.filter((problem) => !isNew(problem)),
+    causes: named.filter((problem) => !isNew(problem) && !dueIds.has(problem.id)),
+    better: improvedProblems(sightings, moment).filter(({ id }) => !rootIds.has(id)),
+    over: endedAlerts(sightings, moment),
   };
+}
+
+export function hasNews({ begun, over, worse = [], better = [] }: News): boolean {
+  return [begun, over, worse, better].some(({ length }) => length > 0);
 }
 
 /** Pure: what the webhook knows after the message. */
-export function toldAfter(told: readonly Problem[], { begun, over }: News): Problem[] {
-  const replaced = idsOf([...begun, ...over]);
-  return [...told.filter(({ id }) => !replaced.has(id)), ...begun];
+export function toldAfter(
+  told: readonly Problem[],
+  { begun, over, worse = [], better = [] }: News,
+): Problem[] {
+  const open = [...begun, ...worse, ...better];
+  const replaced = idsOf([...open, ...over]);
+  return [...told.filter(({ id }) => !replaced.has(id)), ...open];
 }
 
-/** Pure: the sightings after the message. A problem that is over must last anew, and then be gone for longer. */
-export function sightingsAfter(sightings: Sightings, { over }: News): Sightings {
+/** Pure: the sightings after the message. A problem or level that is over must last anew, and then be gone for longer. */
+export function sightingsAfter(sightings: Sightings, { over, better = [] }: News): Sightings {
   const next = new Map(sightings);
-  for (const { id } of over) {
-    const seen = next.get(id);
-    if (seen) next.set(id, { ...seen, presentMs: 0, relapses: seen.relapses + 1 });
+  for (const key of [...over.flatMap(levelKeys), ...better.map(nextLevelKey)]) {
+    const seen = next.get(key);
+    if (seen) next.set(key, { ...seen, presentMs: 0, relapses: seen.relapses + 1 });
   }
   return next;
+}
+
+function dueProblems(sightings: Sightings, { problems, told, afterMs, nowMs }: Moment): Problem[] {
+  const isCovered = coverageBy(told, problems);
+  const lastedMs = (problem: Problem) => sightings.get(levelKey(problem))?.presentMs ?? -Infinity;
+  // A former consequence gets time to recover, unless it has reached its level after the end of its cause.
+  const isRecovering = (problem: Problem) => {
+    const suppressed = sightings.get(suppressedKey(rootIdOf(problem)));
+    return suppressed && nowMs - suppressed.seenAtMs <= Math.min(recoveryMs, lastedMs(problem));
+  };
+  const candidates = problems.filter(
+    (problem) => !problem.silencedUntilMs && !isCovered(problem) && !isRecovering(problem),
+  );
+  return dueBatch(candidates, afterMs, (problem) => lastedMs(problem) - afterMs);
+}
+
+// A problem that ends often passes through a lower level, which needs no message.
+function improvedProblems(sightings: Sightings, moment: Moment): Problem[] {
+  const toldLevels = new Map(moment.told.map((alert) => [alert.id, levelOf(alert)]));
+  return moment.problems.filter(
+    (problem) =>
+      levelOf(problem) < (toldLevels.get(problem.id) ?? 0) &&
+      overForMs(sightings.get(nextLevelKey(problem)), moment) >= recoveryMs,
+  );
+}
+
+// Once a cause has ended, its group waits for the consequences that are still recovering.
+function endedAlerts(sightings: Sightings, moment: Moment): Problem[] {
+  const presentIds = idsOf(moment.problems);
+  const overMs = ({ id }: Problem) => overForMs(sightings.get(id), moment);
+  const ended = [...groupBy(moment.told, rootIdOf)].flatMap(([rootId, group]) => {
+    const gone = group.filter(({ id }) => !presentIds.has(id));
+    const isRecovering =
+      !presentIds.has(rootId) && group.length > 1 && group.some((alert) => overMs(alert) < 0);
+    return isRecovering && gone.every((alert) => overMs(alert) < recoveryMs) ? [] : gone;
+  });
+  return dueBatch(ended, moment.afterMs, overMs);
+}
+
+/**
+ * One fault causes its problems one after the other, and they end like that too. So a message waits for the problems
+ * that will soon belong in it, for at most another `afterMs`.
+ */
+function dueBatch(
+  candidates: readonly Problem[],
+  afterMs: number,
+  dueForMs: (problem: Problem) => number,
+): Problem[] {
+  const times = candidates.map(dueForMs);
+  const waits = times.some((ms) => ms < 0 && ms >= -afterMs);
+  if (waits && !times.some((ms) => ms >= afterMs)) return [];
+  return candidates.filter((problem) => dueForMs(problem) >= 0);
+}
+
+function nextLevelKey(problem: Problem): string {
+  return levelKey(problem, levelOf(problem) + 1);
+}
+
+/** Negative until the condition has been gone for long enough. */
+function overForMs(seen: Sighting | undefined, { nowMs, afterMs }: Moment): number {
+  return seen === undefined ? -Infinity : nowMs - seen.seenAtMs - quietMs(seen, afterMs);
 }
 
 /** How long a problem must be gone to be over. */

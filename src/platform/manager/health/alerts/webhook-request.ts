@@ -1,5 +1,6 @@
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { Webhook } from "../../../../gen/skep/Webhook.ts";
+import { paragraphsOf, titleOf } from "./message-text.ts";
 import type { News } from "./plan-message.ts";
 
 /** A message for the webhook. `note` replaces the title that counts the problems. */
@@ -20,8 +21,9 @@ export function requestFor(
   { url, kind, name }: Pick<Webhook, "url" | "kind" | "name">,
   message: Message,
 ): { url: URL; body: object } {
+  const { begun, over, worse = [], better = [] } = message;
   const address = new URL(url);
-  const title = `${name || "Skep"}: ${message.note ?? countsOf(message)}`;
+  const title = `${name || "Skep"}: ${message.note ?? titleOf(message)}`;
   // Older records have Discord's URLs with the kind "slack".
   if (kind === "discord" || discordPath.exec(address.pathname)?.[2]) {
     address.pathname = address.pathname.replace(/\/slack\/?$/, "");
@@ -36,12 +38,22 @@ export function requestFor(
     // ntfy reads JSON only at its root, and would show it as raw text at the address of a topic.
     const topic = address.pathname.split("/").at(-1) ?? "";
     address.pathname = address.pathname.slice(0, -topic.length);
-    const [priority, tag] = message.begun.length > 0 ? [4, "warning"] : [3, "white_check_mark"];
+    const [priority, tag] =
+      begun.length + worse.length > 0 ? [4, "warning"] : [3, "white_check_mark"];
     const text = lines.join("\n") || title;
     return { url: address, body: { topic, title, message: text, priority, tags: [tag] } };
   }
   const text = [title, ...lines].map(asChatText).join("\n");
-  const body = { text, begun: message.begun.map(problemJson), over: message.over.map(problemJson) };
+  const body = {
+    text,
+    // Receivers that know only `begun` and `over` must hear of a problem that gets worse too.
+    begun: [
+      ...begun.map(problemJson),
+      ...worse.map((problem) => ({ ...problemJson(problem), worse: true })),
+    ],
+    over: over.map(problemJson),
+    ...(better.length > 0 && { better: better.map(problemJson) }),
+  };
   return { url: address, body };
 }
 
@@ -62,27 +74,8 @@ function forDiscord(text: string): string {
   return text.replaceAll(/[\\*_~`|<[]/g, "\\$&");
 }
 
-function countsOf({ begun, over }: News): string {
-  const problems = (count: number): string => (count === 1 ? "1 problem" : `${count} problems`);
-  return [
-    ...(begun.length > 0 ? [problems(begun.length)] : []),
-    ...(over.length > 0
-      ? [`${problems(over.length)} ${over.length === 1 ? "is" : "are"} over`]
-      : []),
-  ].join(", and ");
-}
-
-function linesOf(
-  { begun, over }: News,
-  bytesMax: number,
-  escaped = (text: string) => text,
-): string[] {
-  const all = [
-    ...begun.map(
-      ({ text, severity }) => `PROBLEM: ${text}${severity === "critical" ? " (critical)" : ""}`,
-    ),
-    ...over.map(({ text }) => `OVER: ${text}`),
-  ].map(escaped);
+function linesOf(news: News, bytesMax: number, escaped = (text: string) => text): string[] {
+  const all = paragraphsOf(news).map(escaped);
   let bytes = 0;
   const shown = all.filter((line) => {
     bytes += Buffer.byteLength(JSON.stringify(line));
@@ -102,7 +95,8 @@ function asChatText(text: string): string {
     .replaceAll(/@|\](?=\()/g, "$&\u200b");
 }
 
-function problemJson({ id, kind, object, name, stack, severity, sinceMs }: Problem): object {
+function problemJson(problem: Problem): object {
+  const { id, kind, object, name, stack, severity, sinceMs, isOutage, causeId } = problem;
   return {
     id,
     kind,
@@ -110,6 +104,8 @@ function problemJson({ id, kind, object, name, stack, severity, sinceMs }: Probl
     name,
     stack,
     severity,
+    ...(isOutage && { outage: true }),
+    ...(causeId && { cause: causeId }),
     ...(sinceMs && { since: new Date(sinceMs).toISOString() }),
   };
 }

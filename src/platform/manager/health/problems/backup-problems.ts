@@ -9,6 +9,7 @@ import { volumeSubject } from "../../../../model/volumes/owner.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { backupBlocker } from "../../data/backups/backup-blocker.ts";
 import { dueMsOf } from "../../data/backups/plan-backup.ts";
+import { raisedIf } from "./levels.ts";
 import { problemOf, theSwarm } from "./problem.ts";
 
 /** A backup is overdue when it has not begun this long after its time. */
@@ -44,9 +45,11 @@ export function repositoryProblems(view: StoreView): Problem[] {
       damage &&
       'is damaged, so some backups cannot be restored: run "skep swarm repository repair"',
   };
-  return Object.entries(faults).flatMap(([topic, fault]) =>
-    fault ? problemOf(theSwarm, "backup", `the repository for backups ${fault}`, topic) : [],
-  );
+  return Object.entries(faults).flatMap(([topic, fault]) => {
+    if (!fault) return [];
+    const problem = problemOf(theSwarm, "backup", `the repository for backups ${fault}`, topic);
+    return raisedIf(Boolean(isGone), "critical", problem);
+  });
 }
 
 /** Pure: that the swarm's own backups fail or are overdue. Only administrators may see their errors. */

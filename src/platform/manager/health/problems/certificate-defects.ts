@@ -4,6 +4,7 @@ import { stackOfSpec } from "../../../../model/releases.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { describeDefect } from "../../certificates/certificate-defect.ts";
 import { RoutedHosts } from "../../certificates/routed-hosts.ts";
+import { raisedIf } from "./levels.ts";
 import { problemOf } from "./problem.ts";
 
 /** Pure: the sites whose certificate clients reject since a secret has changed. Those of one stack and cause are one problem. */
@@ -23,9 +24,6 @@ export function certificateDefectProblems(view: StoreView): Problem[] {
     const { cause, advice } = describeDefect(defect);
     const text = `visitors of ${fewNames(group.map((site) => site.host))} get a certificate error, because ${cause}; ${advice}; run "skep secret update ${defect.secret} FILE"`;
     const subject = { object: "site", objectId: host, name: host, stack };
-    return {
-      ...problemOf(subject, "certificate", text, "certificate-defect"),
-      severity: "critical",
-    };
+    return raisedIf(true, "outage", problemOf(subject, "certificate", text, "certificate-defect"));
   });
 }

@@ -7,6 +7,7 @@ import { expiryWarningMs, minuteText } from "../../../../model/certificates/cert
 import { timestampMs } from "../../../../model/time.ts";
 import { hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { raisedIf } from "./levels.ts";
 import { nodeSubject, problemOf, type Subject, theSwarm } from "./problem.ts";
 
 /** Something that ends unless a person acts. */
@@ -30,9 +31,14 @@ export function* expiryProblems(view: StoreView, nowMs: number): Generator<Probl
   const due = (subject: Subject, expiries: readonly Expiry[]) =>
     expiries
       .filter(({ atMs }) => atMs - nowMs <= expiryWarningMs)
-      .map((one) =>
-        problemOf(subject, "expiry", `${expiryText(one, nowMs)}: ${one.remedy}`, one.topic),
-      );
+      .map((expiry) => {
+        const text = `${expiryText(expiry, nowMs)}: ${expiry.remedy}`;
+        return raisedIf(
+          nowMs >= expiry.atMs,
+          "critical",
+          problemOf(subject, "expiry", text, expiry.topic),
+        );
+      });
   yield due(theSwarm, rootExpiries(view));
   for (const node of [...view.all("node")]) {
     yield due(nodeSubject(node), nodeExpiries(node, nowMs));

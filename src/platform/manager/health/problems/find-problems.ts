@@ -9,6 +9,7 @@ import {
   swarmBackupProblems,
   volumeBackupProblems,
 } from "./backup-problems.ts";
+import { findCause, groupByCause } from "./causes.ts";
 import { certificateDefectProblems } from "./certificate-defects.ts";
 import { collectorProblems } from "./collector-problems.ts";
 import { controlPathProblems } from "./control-path-problems.ts";
@@ -84,7 +85,7 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
   }
 }
 
-/** Collects the result of `findProblems` without blocking the event loop. */
+/** Collects the result of `findProblems` and groups it by cause, without blocking the event loop. */
 export async function listProblems(view: StoreView, clock: Clock): Promise<Problem[]> {
   const problems: Problem[] = [];
   const slice = new Slice(clock, sliceMs);
@@ -94,5 +95,12 @@ export async function listProblems(view: StoreView, clock: Clock): Promise<Probl
   }
   const more = problems.splice(problemsMax).length;
   if (more > 0) problems.push(problemOf(theSwarm, "more", `${more} more problems are not listed`));
-  return withTimes(view, problems, clock.now());
+  const problemsById = new Map(problems.map((problem) => [problem.id, problem]));
+  const causes = new Map<string, Problem>();
+  for (const problem of problems) {
+    const cause = findCause({ view, problemsById, nowMs: clock.now() }, problem);
+    if (cause !== undefined) causes.set(problem.id, cause);
+    if (slice.isTimeUp()) await slice.pause();
+  }
+  return withTimes(view, groupByCause(problems, causes), clock.now());
 }

@@ -1,9 +1,9 @@
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import { limitText, repeatedKills } from "../../../../model/memory-kills.ts";
+import { isSwitchedOff } from "../../../../model/stopped-service.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { currentKills } from "../../monitoring/metrics/current-kills.ts";
-import { isSwitchedOff } from "../../monitoring/metrics/routes/route-records.ts";
 import { titleOf } from "../../standing/texts.ts";
 import { problemOf, serviceSubject } from "./problem.ts";
 

@@ -2,11 +2,12 @@ import { elapsedInWords } from "../../../../base/elapsed.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import { defaultSwarmPort } from "../../../../model/defaults.ts";
-import { diskFaultIn, shortagesOf } from "../../../../model/pressure.ts";
+import { diskFaultIn, isOfDisk, shortagesOf } from "../../../../model/pressure.ts";
 import { isUpOn } from "../../../../model/unreachable.ts";
 import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import { listOf } from "../../../../model/volumes/volume-notes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { raisedIf } from "./levels.ts";
 import { nodeSubject, problemOf, theSwarm } from "./problem.ts";
 
 /** Pure: that the node is down, has a sick disk, or is short of something. A drained node may be switched off on purpose. */
@@ -34,13 +35,12 @@ export function nodeProblems(view: StoreView, node: Node): Problem[] {
   }
   const shortages = shortagesOf(node).map(({ message }) => message);
   if (shortages.length === 0) return [];
-  const cure = shortagesOf(node).some(
-    ({ resource, isUsedUp }) => isUsedUp && /disk|inodes/i.test(resource),
-  )
+  const usedUp = shortagesOf(node).filter(({ isUsedUp }) => isUsedUp);
+  const cure = usedUp.some(isOfDisk)
     ? '; "skep system df --verbose" shows what takes the space: if it is a running task, restart only its service, or scale that to 0 and back'
     : "";
   const text = `node ${name} is under pressure: ${shortages.join("; ")}${cure}`;
-  return [problemOf(subject, "node-pressure", text)];
+  return [raisedIf(usedUp.length > 0, "critical", problemOf(subject, "node-pressure", text))];
 }
 
 /** Pure: the nodes whose clocks differ from those of the others. */

@@ -4,11 +4,12 @@ import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { ProblemTime } from "../../../../gen/skep/ProblemTime.ts";
 import type { Store } from "../../../../store/store.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { covers, silencesOf } from "./silences.ts";
+import { conditionKeys, levelKeys, retentionMs } from "./conditions.ts";
+import { isSilencedBy, silencesOf } from "./silences.ts";
 
 /** A problem that returns within this time keeps its start, so that a new leader may miss it at first. */
 const gapMsMax = 60_000;
-/** Beyond this, the problems that are gone are forgotten early. */
+/** Beyond this, the problems that are gone are forgotten early, and then the times of levels. */
 const timesMax = 2_000;
 
 /** Pure: the times after a look at the problems. One that is gone stays until the webhook has been told of its end. */
@@ -17,12 +18,12 @@ export function nextTimes(
   problems: readonly Problem[],
   nowMs: number,
 ): ProblemTime[] {
-  const told = new Set(cluster.webhook?.told.map(({ id }) => id));
+  const told = new Set(cluster.webhook?.told.flatMap(levelKeys));
   const known = (cluster.problemTimes?.list ?? []).filter(
-    ({ id, goneMs }) => goneMs === 0 || nowMs - goneMs < gapMsMax || told.has(id),
+    ({ id, goneMs }) => goneMs === 0 || nowMs - goneMs < retentionMs(id, gapMsMax) || told.has(id),
   );
   const starts = new Map(known.map(({ id, sinceMs }) => [id, sinceMs]));
-  const present = new Set(problems.map(({ id }) => id));
+  const present = timedKeys(cluster, problems);
   return [
     ...[...present]
       .sort((a, b) => a.localeCompare(b))
@@ -33,7 +34,7 @@ export function nextTimes(
   ].slice(0, timesMax);
 }
 
-/** Writes `Cluster.problem_times` if a problem has come or gone. */
+/** Writes `Cluster.problem_times` if a problem has come, gone or changed its level. */
 export async function saveTimes(
   store: Store,
   problems: readonly Problem[],
@@ -45,7 +46,7 @@ export async function saveTimes(
       .cluster()
       ?.problemTimes?.list.flatMap(({ id, goneMs }) => (goneMs ? [] : id)),
   );
-  if (isDeepStrictEqual(lasting, new Set(problems.map(({ id }) => id)))) return;
+  if (isDeepStrictEqual(lasting, timedKeys(store.view().cluster() ?? {}, problems))) return;
   await store.update((tx) => {
     const cluster = tx.cluster();
     if (cluster)
@@ -61,12 +62,22 @@ export function withTimes(view: StoreView, problems: readonly Problem[], nowMs: 
   const times = nextTimes(view.cluster() ?? {}, problems, nowMs);
   const starts = new Map(times.map(({ id, sinceMs }) => [id, sinceMs]));
   const silences = silencesOf(view, nowMs);
+  const byId = new Map(problems.map((problem) => [problem.id, problem]));
   return problems.map((problem) => {
-    const ends = silences.filter((one) => covers(one, problem)).map(({ untilMs }) => untilMs);
+    const ends = silences
+      .filter((silence) => isSilencedBy(silence, problem, byId))
+      .map(({ untilMs }) => untilMs);
     return {
       sinceMs: starts.get(problem.id) ?? nowMs,
       ...problem,
       ...(ends.length > 0 && { silencedUntilMs: Math.max(...ends) }),
     };
   });
+}
+
+function timedKeys(
+  { webhook }: Pick<Cluster, "webhook">,
+  problems: readonly Problem[],
+): Set<string> {
+  return new Set([...conditionKeys(problems, webhook?.told ?? [])].slice(0, timesMax));
 }

@@ -12,6 +12,7 @@ const criticalKinds = [
   "data-path",
   "crash-loop",
   "outage",
+  "stopped",
   "failing-route",
   "route",
   "address",
@@ -70,6 +71,14 @@ export function serviceSubject({ id, spec }: Service): Subject {
   return { object: "service", objectId: id, name, stack: labels?.[stackLabel] ?? "" };
 }
 
+/** The topic of whatever is wrong with a service's tasks, so that the id stays when the kind changes. */
+export const tasksTopic = "tasks";
+
+/** A service that is removed and deployed again has a new id, and still the same problem. Hostnames may repeat. */
+export function problemId({ object, objectId, name }: Subject, topic: string): string {
+  return `${object}/${object === "node" ? objectId : name}/${topic}`;
+}
+
 /** Problems of one subject with the same `topic` are one problem to the webhook, so a subject has only one of them. */
 export function problemOf(
   subject: Subject,
@@ -80,8 +89,7 @@ export function problemOf(
   const line = text.replaceAll(/\s+/g, " ").trim();
   return {
     ...subject,
-    // A service that is removed and deployed again has a new id, and still the same problem. Hostnames may repeat.
-    id: `${subject.object}/${subject.object === "node" ? subject.objectId : subject.name}/${topic}`,
+    id: problemId(subject, topic),
     kind,
     severity: criticalKinds.some((one) => one === kind) ? "critical" : "warning",
     text: line.length > textLengthMax ? `${line.slice(0, textLengthMax - 1)}…` : line,

@@ -1,13 +1,17 @@
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
+import { runningAtMs } from "../../../../manager/orchestrator/task-facts.ts";
 import { isJob } from "../../../../model/service-mode.ts";
+import { isScaledToZero } from "../../../../model/stopped-service.ts";
 import { timestampMs } from "../../../../model/time.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import type { Fault } from "../../standing/fault.ts";
-import { judgeService } from "../../standing/judge-service.ts";
+import { judgeService, type Standing } from "../../standing/judge-service.ts";
 import { faultText, updateFaultText } from "../../standing/texts.ts";
 import { runningTasks } from "../../traffic/route-answers.ts";
-import { type ProblemKind, problemOf, serviceSubject, undoneMs } from "./problem.ts";
+import { raisedIf } from "./levels.ts";
+import { type ProblemKind, problemOf, serviceSubject, tasksTopic, undoneMs } from "./problem.ts";
+import { scaledToZeroProblems } from "./stopped-services.ts";
 import { strandedServiceProblems } from "./stranded-services.ts";
 
 const kinds: Readonly<Record<Fault["kind"], ProblemKind>> = {
@@ -21,6 +25,9 @@ const kinds: Readonly<Record<Fault["kind"], ProblemKind>> = {
   "job-failed": "job",
 };
 
+/** In a crash loop, a task counts as serving only when it has run this long, so that the level does not flap. */
+const stableRunMs = 30_000;
+
 /** Pure: at most one problem of the service's tasks, and one of its update. */
 export function serviceProblems(view: StoreView, service: Service, nowMs: number): Problem[] {
   if (service.pendingDelete || service.stopped) return [];
@@ -31,15 +38,26 @@ export function serviceProblems(view: StoreView, service: Service, nowMs: number
     updateFault?.kind === "rolled-back" &&
     nowMs - timestampMs(service.updateStatus?.completedAt) > undoneMs;
   const ofUpdate = isPast ? "" : updateFaultText(view, service, standing);
-  const ofTasks =
-    fault && problemOf(subject, kinds[fault.kind], faultText(service, standing), "tasks");
   return [
-    ...(ofTasks ? [{ ...ofTasks, ...(isDown(view, service) && { severity: "critical" }) }] : []),
+    ...taskProblems(view, service, standing, nowMs),
     ...(fault?.kind === "volume" ? strandedServiceProblems(view, service) : []),
     ...(ofUpdate ? [problemOf(subject, "update", ofUpdate)] : []),
   ];
 }
 
-function isDown(view: StoreView, service: Service): boolean {
-  return !isJob(service) && runningTasks(view, service).length === 0;
+function taskProblems(
+  view: StoreView,
+  service: Service,
+  standing: Standing,
+  nowMs: number,
+): Problem[] {
+  if (isScaledToZero(service)) return scaledToZeroProblems(view, service);
+  const { fault, serves } = standing;
+  if (fault === undefined) return [];
+  const isUnstable =
+    fault.kind === "crash-loop" &&
+    runningTasks(view, service).every((task) => nowMs - (runningAtMs(task) ?? 0) < stableRunMs);
+  const text = faultText(service, standing);
+  const problem = problemOf(serviceSubject(service), kinds[fault.kind], text, tasksTopic);
+  return [raisedIf(!isJob(service) && (!serves || isUnstable), "outage", problem)];
 }

@@ -4,6 +4,7 @@ import type { SetSilenceRequest } from "../../../../gen/skep/SetSilenceRequest.t
 import type { Silence } from "../../../../gen/skep/Silence.ts";
 import { durationMs } from "../../../../model/time.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { levelOf, levels } from "./levels.ts";
 import { problemKinds } from "./problem.ts";
 
 const silencesMax = 100;
@@ -22,11 +23,38 @@ export function covers({ kind, name }: Pick<Silence, "kind" | "name">, problem: 
   );
 }
 
-/** Pure: the silences after a request. Throws INVALID_ARGUMENT, and NOT_FOUND for the end of an unknown one. */
+/** Pure: a silence applies to the problems that it names and to their consequences, unless they are too severe for it. */
+export function isSilencedBy(
+  silence: Omit<Silence, "untilMs">,
+  problem: Problem,
+  problemsById: ReadonlyMap<string, Problem>,
+): boolean {
+  return [problem, problemsById.get(problem.causeId ?? "")].some(
+    (named) =>
+      named && covers(silence, named) && levelOf(problem) <= (silence.levelMax ?? levelOf(named)),
+  );
+}
+
+/** Pure: the problems that a request names, and their consequences. */
+export function requestedProblems(
+  { kind, name }: SetSilenceRequest,
+  problems: readonly Problem[],
+): Problem[] {
+  const byId = new Map(problems.map((problem) => [problem.id, problem]));
+  return problems.filter((problem) =>
+    isSilencedBy({ kind, name, levelMax: levels.outage }, problem, byId),
+  );
+}
+
+/**
+ * Pure: the silences after a request. A new one reaches up to the level of `requested`, the problems that it is set for.
+ * Throws INVALID_ARGUMENT, and NOT_FOUND for the end of an unknown one.
+ */
 export function nextSilences(
   present: readonly Silence[],
-  { kind, name, duration }: SetSilenceRequest,
+  { kind, name, duration, evenIfWorse }: SetSilenceRequest,
   nowMs: number,
+  requested: readonly Problem[] = [],
 ): Silence[] {
   if (kind === "" && name === "") throw invalid("give a name, a kind of problem (--kind), or both");
   if (kind !== "" && !problemKinds.some((one) => one === kind))
@@ -43,7 +71,8 @@ export function nextSilences(
     throw invalid("its duration (--for) must be from 1s to 720h");
   if (others.length >= silencesMax)
     throw invalid(`the swarm has ${silencesMax} already: end one with "skep swarm unsilence"`);
-  return [...others, { kind, name, untilMs: nowMs + ms }];
+  const levelMax = evenIfWorse ? levels.outage : Math.max(0, ...requested.map(levelOf));
+  return [...others, { kind, name, untilMs: nowMs + ms, ...(levelMax > 0 && { levelMax }) }];
 }
 
 function invalid(problem: string): ClusterError {

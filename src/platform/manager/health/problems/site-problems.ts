@@ -3,19 +3,24 @@ import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import { certificateState } from "../../../../model/certificates/certificate-state.ts";
 import { rankRoutes } from "../../../../model/routes/routes-in-force.ts";
+import { isSwitchedOff } from "../../../../model/stopped-service.ts";
+import { timestampMs } from "../../../../model/time.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { missingHookText } from "../../exec/hook.ts";
 import { optionProblems } from "../../routes/check-options.ts";
 import { routeItem } from "../../routes/route-items.ts";
-import { proxyWarnings } from "../../routes/route-warnings.ts";
+import { listProxies, proxyWarnings } from "../../routes/route-warnings.ts";
+import { raisedIf } from "./levels.ts";
 import { problemOf, serviceSubject, theSwarm } from "./problem.ts";
+
+/** The stored share of failures changes only by a factor of 1.5, so a total failure may be stored as 67%. */
+const outagePercent = 66;
 
 /** Pure: the routes that are not served, and the certificates that somebody must see to. */
 export function siteProblems(view: StoreView, nowMs: number): Problem[] {
   const services = [...view.all("service")].flatMap((service) => routeItem(view, service) ?? []);
   if (services.length === 0) return [];
-  const ofProxies = proxyWarnings(view).join("; ");
-  const problems = ofProxies === "" ? [] : [problemOf(theSwarm, "route", ofProxies)];
+  const problems = proxyProblems(view);
   const ofHook = missingHookText(view, view.cluster()?.acme?.spec?.dns?.hook ?? "");
   if (ofHook) problems.push(problemOf(theSwarm, "certificate", `--dns-hook: ${ofHook}`));
   const hosts = new Set<string>();
@@ -39,7 +44,7 @@ export function siteProblems(view: StoreView, nowMs: number): Problem[] {
 
 /** Pure: the routes of a service that the leader has found beyond their bounds of errors or latency. */
 export function boundProblems(service: Service): Problem[] {
-  if (service.pendingDelete) return [];
+  if (isSwitchedOff(service)) return [];
   const subject = serviceSubject(service);
   const problem = (route: string, state: "failing" | "slow", how: string) => {
     const paths = state === "slow" ? "slowest" : "failing";
@@ -51,13 +56,20 @@ export function boundProblems(service: Service): Problem[] {
   return [
     ...(service.failingRoutes?.routes ?? []).map(({ route, percent }) => {
       const how = `about ${Number(percent.toPrecision(2))}% of its requests get 5xx or no answer`;
-      return problem(route, "failing", how);
+      return raisedIf(percent >= outagePercent, "outage", problem(route, "failing", how));
     }),
     ...(service.slowRoutes?.routes ?? []).map(({ route, boundMs }) => {
       const how = `more than 5% of its requests get no answer within ${boundText(boundMs)}`;
       return problem(route, "slow", how);
     }),
   ];
+}
+
+function proxyProblems(view: StoreView): Problem[] {
+  const text = proxyWarnings(view).join("; ");
+  if (text === "") return [];
+  const isDown = listProxies(view).every(({ status }) => status?.ports.length === 0);
+  return [raisedIf(isDown, "outage", problemOf(theSwarm, "route", text))];
 }
 
 function certificateProblems(
@@ -68,5 +80,7 @@ function certificateProblems(
 ): Problem[] {
   const state = certificateState(view.get("certificate", host), view.cluster()?.acme, nowMs);
   const subject = { object: "site", objectId: host, name: host, stack };
-  return state.isProblem ? [problemOf(subject, "certificate", `site ${host}: ${state.note}`)] : [];
+  if (!state.isProblem) return [];
+  const problem = problemOf(subject, "certificate", `site ${host}: ${state.note}`);
+  return [raisedIf(nowMs >= timestampMs(state.expiresAt), "outage", problem)];
 }

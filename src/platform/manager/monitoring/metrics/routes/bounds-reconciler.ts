@@ -6,7 +6,7 @@ import type { SlowRoute } from "../../../../../gen/skep/SlowRoute.ts";
 import { isRouted, routesOf } from "../../../../../model/routes/service-routes.ts";
 import type { Reconciler } from "../../../../../store/reconcile-loop.ts";
 import { usualErrorsPercent } from "./failing.ts";
-import { isSwitchedOff, type RouteRecords } from "./route-records.ts";
+import type { RouteRecords } from "./route-records.ts";
 import { stepMs } from "./slowness.ts";
 
 export type RouteVerdicts = Pick<RouteRecords, "isSlow" | "failingPercent">;
@@ -57,7 +57,7 @@ function slowRoutesOf(
 
 /** The same for errors. Each new figure is a write to Raft, so one stays until it is far off. */
 function failingRoutesOf(service: Service, verdicts: RouteVerdicts): FailingRoute[] {
-  if (isSwitchedOff(service)) return [];
+  if (service.pendingDelete || service.stopped) return [];
   const stored = new Map(service.failingRoutes?.routes.map((one) => [one.route, one]));
   return routesOf(service.spec?.annotations?.labels).flatMap((one) => {
     const [route, boundPercent] = [routeName(one), one.errorsPercent ?? usualErrorsPercent];

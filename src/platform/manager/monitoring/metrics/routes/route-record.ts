@@ -90,6 +90,12 @@ export class RouteRecord {
     return this.#failing.percent;
   }
 
+  /** Ends the verdict that the route is failing, and begins the count anew. */
+  clearFailures(): void {
+    this.#failing = { ...unwatched, percent: 0 };
+    this.#outcomes = noOutcomes();
+  }
+
   /** A verdict is forgotten when its bound changes. */
   follow(route: Route): void {
     const before = this.#bounds;

@@ -3,10 +3,12 @@ import type { Clock } from "../../../../../base/clock.ts";
 import type { Percentiles } from "../../../../../gen/skep/Percentiles.ts";
 import type { Route } from "../../../../../gen/skep/Route.ts";
 import type { RouteCount } from "../../../../../gen/skep/RouteCount.ts";
+import type { RouteOutcomes } from "../../../../../gen/skep/RouteOutcomes.ts";
 import type { Service } from "../../../../../gen/skep/Service.ts";
 import type { Traffic } from "../../../../../gen/skep/Traffic.ts";
 import { percentilesOf } from "../../../../../model/routes/latency-buckets.ts";
 import { routesOf } from "../../../../../model/routes/service-routes.ts";
+import { isScaledToZero } from "../../../../../model/stopped-service.ts";
 import type { Store } from "../../../../../store/store.ts";
 import { emptyTotals, RouteRecord, type RouteTotals } from "./route-record.ts";
 
@@ -17,6 +19,7 @@ export interface RouteRecordsDeps {
 
 interface OfService {
   readonly routes: readonly Route[];
+  readonly hasNoReplicas: boolean;
   readonly byName: ReadonlyMap<string, Route>;
   readonly records: Map<string, RouteRecord>;
 }
@@ -38,12 +41,13 @@ export class RouteRecords {
     const nowMs = this.#deps.clock.monotonic();
     for (const count of counts.filter(isPossible)) {
       const service = this.#deps.store.view().get("service", count.serviceId);
-      // An outage is a problem of its own.
-      const judged =
-        service && (service.outage || isSwitchedOff(service))
-          ? { ...count, outcomes: null }
-          : count;
-      this.#open(count.serviceId, count.route)?.add(nodeId, judged, nowMs, durationMs);
+      const outcomes = service ? countedOutcomes(service, count) : null;
+      this.#open(count.serviceId, count.route)?.add(
+        nodeId,
+        { ...count, outcomes },
+        nowMs,
+        durationMs,
+      );
     }
   }
 
@@ -96,23 +100,30 @@ export class RouteRecords {
   }
 
   #ofService(id: string): OfService | undefined {
-    const routes = routesOf(this.#deps.store.view().get("service", id)?.spec?.annotations?.labels);
+    const service = this.#deps.store.view().get("service", id);
+    const routes = routesOf(service?.spec?.annotations?.labels);
+    const hasNoReplicas = service !== undefined && isScaledToZero(service);
     const before = this.#services.get(id);
-    if (before?.routes === routes) return before;
+    if (before?.routes === routes && before.hasNoReplicas === hasNoReplicas) return before;
     this.#services.delete(id);
     if (routes.length === 0) return undefined;
     const byName = new Map(routes.map((route) => [routeName(route), route]));
     const records = new Map([...(before?.records ?? [])].filter(([name]) => byName.has(name)));
     for (const [name, route] of byName) records.get(name)?.follow(route);
-    const known = { routes, byName, records };
+    if (before?.hasNoReplicas !== hasNoReplicas)
+      for (const record of records.values()) record.clearFailures();
+    const known = { routes, hasNoReplicas, byName, records };
     this.#services.set(id, known);
     return known;
   }
 }
 
-/** Whether the service is meant to have no tasks. */
-export function isSwitchedOff({ pendingDelete, stopped, spec }: Service): boolean {
-  return Boolean(pendingDelete || stopped) || spec?.replicated?.replicas === 0;
+function countedOutcomes(service: Service, { outcomes }: RouteCount): RouteOutcomes | null {
+  if (!outcomes || service.pendingDelete || service.stopped) return null;
+  // Without replicas a failure is never the client's fault, so even a single client counts.
+  if (isScaledToZero(service)) return { ...outcomes, byClient: {} };
+  // An outage is a problem of its own.
+  return service.outage ? null : outcomes;
 }
 
 function isPossible({ requests, errors, latencySumMs }: RouteCount): boolean {

@@ -6,9 +6,6 @@ import {
   inheritedSightings,
   observe,
   planMessage,
-  type Sightings,
-  sightingsAfter,
-  toldAfter,
 } from "../../../../../../src/platform/manager/health/alerts/plan-message.ts";
 import {
   type Message,
@@ -119,38 +116,3 @@ table(
     "is forgotten later": [3_700_000, false],
   },
 );
-
-/** Has a line for each problem, and in it a sign for each second: present (x), silenced (s) or absent. */
-function alertsOf(lines: Record<string, string>): string[] {
-  let sightings: Sightings = new Map();
-  let told: Problem[] = [];
-  const alerts: string[] = [];
-  for (let at = 0; at < 30; at++) {
-    const problems = Object.entries(lines)
-      .filter(([, line]) => /[xs]/.test(line.charAt(at)))
-      .map(([id, line]) => ({ ...problem(id), silencedUntilMs: line[at] === "s" ? 1e6 : 0 }));
-    const moment = { problems, told, afterMs: 2_000, nowMs: 1_000 * at };
-    sightings = observe(sightings, moment);
-    const news = planMessage(sightings, moment);
-    [sightings, told] = [sightingsAfter(sightings, news), toldAfter(told, news)];
-    alerts.push(
-      ...news.begun.map(({ id }) => `${id} at ${at}`),
-      ...news.over.map(({ id }) => `${id} over at ${at}`),
-    );
-  }
-  return alerts;
-}
-
-table("alerts after two seconds", alertsOf, {
-  "tell once of a problem and of its end": [{ a: "xxxxx" }, ["a at 2", "a over at 6"]],
-  "omit a silenced problem": [{ a: "sssss" }, []],
-  "omit brief problems that are far apart": [{ a: "xx....xx" }, []],
-  "wait four times as long for the end of a relapse": [
-    { a: "xxx...xxx" },
-    ["a at 2", "a over at 4", "a at 8", "a over at 16"],
-  ],
-  "do not hold an end for a problem that lasts": [
-    { a: "xxx", b: "xxxxxxxx" },
-    ["a at 2", "b at 2", "a over at 4", "b over at 9"],
-  ],
-});

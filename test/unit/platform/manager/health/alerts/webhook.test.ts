@@ -59,7 +59,10 @@ describe("the request to a webhook", () => {
   });
 
   it("for ntfy goes to its root, and fits into 4,096 bytes", () => {
-    const begun = Array.from({ length: 100 }, () => problem('"ü'.repeat(300)));
+    const begun = Array.from({ length: 100 }, (_, n) => ({
+      ...problem('"ü'.repeat(300)),
+      id: `p${n}`,
+    }));
     const webhook = { url: "https://:tk@push.test/ntfy/shop?auth=a", kind: "ntfy", name: "shop" };
     const { url, body } = requestFor(webhook, { begun, over: [] });
     const json = JSON.stringify(body);

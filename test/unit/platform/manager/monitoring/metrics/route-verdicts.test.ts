@@ -36,9 +36,10 @@ table(
       having({ failingRoutes: { routes: [{ percent: 10 }] } }),
     ],
     "ends when the service is being removed": [[site({ ...failing, pendingDelete: true })], fine],
-    "ends without replicas": [
+    "ends with a stop": [[site({ ...failing, stopped: true })], fine],
+    "holds without replicas": [
       [site({ ...failing, spec: { ...site({}).spec, replicated: { replicas: 0 } } })],
-      fine,
+      having(failing),
     ],
   },
 );

@@ -8,8 +8,8 @@ const adviceWords =
   `add allow ask bring change check choose copy correct create declare delete deploy drain first free
   get give if install leave let make move name publish put raise remove rename repair replace restart restore run
   save see set start stop take to try unless upgrade use wait write`.split(/\s+/);
-/** The colon of a short prefix such as "Error response from daemon:" ends no clause. */
-const colon = /(?<=[^:]{30}): /g;
+/** The colon of a short prefix such as "Error response from daemon:" ends no clause. That of a time or port begins none. */
+const colon = /(?<=(?:[^:]|:(?=\d)){30}): /g;
 const adviceColon = `${colon.source}(?=(?:${adviceWords.join("|")}|"+) )`;
 const sentenceEnd = '(?<=[^.\\s]{2}[.?]) (?=[A-Z"])';
 const clauseEnd = new RegExp(`; |${sentenceEnd}|${adviceColon}|(?<="), (?=or |then )`, "g");

@@ -1,4 +1,4 @@
-import { layOutMessage } from "../../../src/cli/text/message-layout.ts";
+import { layOutMessage } from "../../../src/base/message-layout.ts";
 import { table } from "../../support/tables.ts";
 
 const event =

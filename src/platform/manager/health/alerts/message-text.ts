@@ -1,0 +1,48 @@
+import { clausesOf } from "../../../../base/message-layout.ts";
+import type { Problem } from "../../../../gen/skep/Problem.ts";
+import { groupsByRoot } from "../problems/conditions.ts";
+import type { News } from "./plan-message.ts";
+
+const headings = ["PROBLEM", "WORSE", "BETTER", "OVER"] as const;
+
+/** A cause, followed by its consequences. */
+interface Group {
+  readonly heading: (typeof headings)[number];
+  readonly problems: readonly Problem[];
+}
+
+/** Pure: such as "1 problem, and 2 problems are over". A cause counts as one with its consequences. */
+export function titleOf(news: News): string {
+  const groups = groupsOf(news);
+  return headings
+    .flatMap((heading) => {
+      const { length } = groups.filter((group) => group.heading === heading);
+      if (length === 0) return [];
+      const [count, verb] = length === 1 ? ["1 problem", "is"] : [`${length} problems`, "are"];
+      return heading === "PROBLEM" ? count : `${count} ${verb} ${heading.toLowerCase()}`;
+    })
+    .join(", and ");
+}
+
+/** Pure: for each problem, a line that says what happened, and its advice below unless it is over. */
+export function paragraphsOf(news: News): string[] {
+  return groupsOf(news).flatMap(({ heading, problems }) =>
+    problems.map(({ text, severity }, index) => {
+      const [summary, ...advice] = clausesOf(text);
+      const line = `${index === 0 ? `${heading}:` : "↳"} ${summary}`;
+      if (heading === "OVER") return line;
+      return [severity === "critical" ? `${line} (critical)` : line, ...advice].join("\n  ");
+    }),
+  );
+}
+
+function groupsOf({ begun, over, worse = [], better = [], causes = [] }: News): Group[] {
+  return [
+    ...groupsByRoot([...causes, ...worse, ...begun]).map((problems): Group => {
+      const isNew = problems.every((problem) => begun.includes(problem));
+      return { heading: isNew ? "PROBLEM" : "WORSE", problems };
+    }),
+    ...groupsByRoot(better).map((problems): Group => ({ heading: "BETTER", problems })),
+    ...groupsByRoot(over).map((problems): Group => ({ heading: "OVER", problems })),
+  ];
+}

@@ -1,0 +1,165 @@
+import { byText } from "../../../../base/lists.ts";
+import type { Problem } from "../../../../gen/skep/Problem.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import type { Task } from "../../../../gen/skep/Task.ts";
+import { isOfDisk, shortagesOf } from "../../../../model/pressure.ts";
+import { waitOf } from "../../../../model/reasons.ts";
+import { stackOfSpec } from "../../../../model/releases.ts";
+import { isJob } from "../../../../model/service-mode.ts";
+import { isSwitchedOff } from "../../../../model/stopped-service.ts";
+import { volumeSubject } from "../../../../model/volumes/owner.ts";
+import { volumesOfTask } from "../../../../model/volumes/tracking.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import type { Cause } from "../../standing/fault.ts";
+import { judgeService } from "../../standing/judge-service.ts";
+import { runningTasks } from "../../traffic/route-answers.ts";
+import { groupsByRoot } from "./conditions.ts";
+import { dependenciesAmong } from "./dependencies.ts";
+import { votersOf } from "./node-problems.ts";
+import { nodeSubject, problemId, serviceSubject, tasksTopic, theSwarm } from "./problem.ts";
+import { stoppedDependencyProblem } from "./stopped-services.ts";
+
+export interface CauseContext {
+  readonly view: StoreView;
+  readonly problemsById: ReadonlyMap<string, Problem>;
+  readonly nowMs: number;
+}
+
+/** Possible causes, the likeliest first. */
+type Candidates = (Problem | undefined)[];
+
+/** The kinds that follow from a problem of their service's tasks. "replicas" is that of its constraints. */
+const symptomKinds = ["failing-route", "slow-route", "ejected-replica", "replicas"];
+
+/** Pure: the likely direct cause of a problem. It is among the listed problems, unless it is a stopped dependency. */
+export function findCause(context: CauseContext, problem: Problem): Problem | undefined {
+  return candidatesFor(context, problem).find((cause) => cause && cause.id !== problem.id);
+}
+
+/** Pure: each root cause, followed by its consequences. `causes` has the direct cause for a problem's id. */
+export function groupByCause(
+  problems: readonly Problem[],
+  causes: ReadonlyMap<string, Problem>,
+): Problem[] {
+  const unlisted = new Map([...causes.values()].map((cause) => [cause.id, cause]));
+  for (const { id } of problems) unlisted.delete(id);
+  const linked = [...problems, ...unlisted.values()].map((problem) => {
+    const causeId = findRootId(problem.id, causes);
+    return causeId === problem.id ? problem : { ...problem, causeId };
+  });
+  return groupsByRoot(linked).flat();
+}
+
+// Services may depend on each other. The lowest id of such a cycle is its root.
+function findRootId(start: string, causes: ReadonlyMap<string, Problem>): string {
+  const path = new Set<string>();
+  let id = start;
+  while (!path.has(id)) {
+    path.add(id);
+    id = causes.get(id)?.id ?? id;
+  }
+  const ids = [...path];
+  return ids.slice(ids.indexOf(id)).sort(byText)[0] ?? id;
+}
+
+function candidatesFor(context: CauseContext, problem: Problem): Candidates {
+  const { view, problemsById } = context;
+  const { id, kind, object, objectId } = problem;
+  if (kind === "disk-use" || kind === "disk-filling") return diskCauses(context, objectId);
+  if (kind === "quorum")
+    return votersOf(view)
+      .filter(({ managerStatus }) => managerStatus?.reachability === "UNREACHABLE")
+      .map((node) => nodeFault(context, node.id));
+  if (id === problemId(problem, "backup") && object !== "service")
+    return [
+      problemsById.get(problemId(theSwarm, "repository")),
+      nodeFault(context, view.get("volume", objectId)?.home?.nodeId),
+    ];
+  const service = object === "service" ? view.get("service", objectId) : undefined;
+  if (service === undefined || kind === "stopped") return [];
+  if (id === problemId(problem, tasksTopic)) return faultCauses(context, service);
+  if (!symptomKinds.includes(kind)) return [];
+  return [tasksProblem(context, service), ...requestCauses(context, service)];
+}
+
+function diskCauses({ view, problemsById }: CauseContext, nodeId: string): Candidates {
+  const node = view.get("node", nodeId);
+  if (node === undefined) return [];
+  const topics = shortagesOf(node).some(isOfDisk)
+    ? ["node-disk", "node-pressure"]
+    : ["disk-filling"];
+  return topics.map((topic) => problemsById.get(problemId(nodeSubject(node), topic)));
+}
+
+/** The problem of a node on which tasks cannot work. */
+function nodeFault({ view, problemsById }: CauseContext, nodeId = ""): Problem | undefined {
+  const node = view.get("node", nodeId);
+  if (node === undefined) return undefined;
+  return ["node-down", "node-disk", "node-pressure"]
+    .map((topic) => problemsById.get(problemId(nodeSubject(node), topic)))
+    .find((problem) => problem?.severity === "critical");
+}
+
+function faultCauses(context: CauseContext, service: Service): Candidates {
+  const { fault } = judgeService(context.view, service, context.nowMs);
+  if (fault?.kind === "outage") return requestCauses(context, service);
+  if (fault?.kind === "job-failed") return failureCauses(context, service, fault.task);
+  return fault && "cause" in fault ? slotCauses(context, service, fault.cause) : [];
+}
+
+function slotCauses(context: CauseContext, service: Service, cause: Cause): Candidates {
+  if (cause.kind === "node-down") return [nodeFault(context, cause.node.id)];
+  if (cause.kind === "given-up")
+    return cause.after ? slotCauses(context, service, cause.after) : [];
+  if (!("task" in cause)) return [];
+  const { task } = cause;
+  if (cause.kind === "failure" || waitOf(task) === "health-check")
+    return failureCauses(context, service, task);
+  const { view, problemsById } = context;
+  const ofVolumes = volumesOfTask(view, task).flatMap((volume) => [
+    nodeFault(context, volume.home?.nodeId),
+    problemsById.get(problemId(volumeSubject(volume), "volume")),
+  ]);
+  // A task that fits nowhere misses the nodes on which its slot has run.
+  const placed = task.nodeId
+    ? [task]
+    : view.tasksOfService(service.id).filter(({ slot }) => slot === task.slot);
+  return [...ofVolumes, ...placed.map(({ nodeId }) => nodeFault(context, nodeId))];
+}
+
+function failureCauses(context: CauseContext, service: Service, task: Task): Candidates {
+  // A node that is down was still up when it reported the failure.
+  const fault = nodeFault(context, task.nodeId);
+  const ofNode = fault?.kind === "node-down" ? undefined : fault;
+  if (task.status?.memoryKills)
+    return [ofNode, context.problemsById.get(problemId(serviceSubject(service), "memory-kills"))];
+  // The program of a rejected task has never run, and so has missed no dependency.
+  return task.status?.state === "REJECTED"
+    ? [ofNode]
+    : [ofNode, ...downDependencies(context, service)];
+}
+
+function requestCauses(context: CauseContext, service: Service): Candidates {
+  return [
+    ...downDependencies(context, service),
+    ...runningTasks(context.view, service).map(({ nodeId }) => nodeFault(context, nodeId)),
+  ];
+}
+
+// Only those of its own stack, because its deployers may see no others.
+function downDependencies(context: CauseContext, service: Service): Candidates {
+  const { view } = context;
+  const down = [...view.all("service")].filter(
+    (other) =>
+      stackOfSpec(other.spec) === stackOfSpec(service.spec) &&
+      !other.pendingDelete &&
+      (isSwitchedOff(other) ? !isJob(other) : tasksProblem(context, other)?.isOutage),
+  );
+  return dependenciesAmong(view, service, down).map(
+    (dependency) => tasksProblem(context, dependency) ?? stoppedDependencyProblem(view, dependency),
+  );
+}
+
+function tasksProblem({ problemsById }: CauseContext, service: Service): Problem | undefined {
+  return problemsById.get(problemId(serviceSubject(service), tasksTopic));
+}

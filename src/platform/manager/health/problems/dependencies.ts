@@ -1,0 +1,73 @@
+import { parse } from "yaml";
+import type { ReleaseOrigin } from "../../../../gen/skep/ReleaseOrigin.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import { hasSucceeded, releasesOf } from "../../../../model/releases.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { serviceSubject } from "./problem.ts";
+
+type ComposeServices = Readonly<Record<string, { readonly depends_on?: unknown } | null>>;
+
+/** Parsing blocks the leader's thread, so of a longer file only the dependencies with a condition count. */
+const composeLengthMax = 100_000;
+/** Problems are listed every few seconds. */
+const parsedFiles = new WeakMap<ReleaseOrigin, ComposeServices>();
+
+/** A host name in a URL, before a port, or as the value of a setting such as DB_HOST. */
+const hostPatterns = [
+  /(?:\/\/|@)([\w.-]+)(?=$|[/?\s"'])/g,
+  /(?<![\w.-])([\w.-]+):\d+(?![\w@])/g,
+  /(?:host|hostname|addr|address|server)=([\w.-]+)/gi,
+];
+
+/** Pure: those of `candidates`, which are of the service's stack, that it names in `depends_on` or as a host. */
+export function dependenciesAmong(
+  view: StoreView,
+  service: Service,
+  candidates: readonly Service[],
+): Service[] {
+  if (candidates.length === 0) return [];
+  const names = new Set([...declaredNames(view, service), ...hostNames(service)]);
+  return candidates.filter(
+    (candidate) => names.has(serviceSubject(candidate).name) || names.has(composeKeyOf(candidate)),
+  );
+}
+
+// The steps of a release have only the dependencies with a condition, and its compose file has all.
+function declaredNames(view: StoreView, service: Service): string[] {
+  const { name, stack } = serviceSubject(service);
+  const { steps = [], origin } = releasesOf(view, stack).find(hasSucceeded) ?? {};
+  const awaited = steps.find((step) => step.name === name)?.dependsOn ?? [];
+  const declared = (origin && composeServicesOf(origin)[composeKeyOf(service)]?.depends_on) ?? [];
+  return [
+    ...awaited.map((dependency) => dependency.service),
+    ...(Array.isArray(declared) ? declared : Object.keys(declared)),
+  ];
+}
+
+function hostNames({ spec }: Service): string[] {
+  const { env = [], command = [], args = [] } = spec?.task?.container ?? {};
+  const text = [...env, ...command, ...args].join(" ");
+  return hostPatterns.flatMap((pattern) =>
+    [...text.matchAll(pattern)].map(([, host = ""]) => host),
+  );
+}
+
+function composeKeyOf(service: Service): string {
+  const { name, stack } = serviceSubject(service);
+  return name.startsWith(`${stack}_`) ? name.slice(stack.length + 1) : name;
+}
+
+function composeServicesOf(origin: ReleaseOrigin): ComposeServices {
+  const services = parsedFiles.get(origin) ?? parseServices(origin.compose);
+  parsedFiles.set(origin, services);
+  return services;
+}
+
+function parseServices(compose: string): ComposeServices {
+  if (compose.length > composeLengthMax) return {};
+  try {
+    return parse(compose, { logLevel: "silent", uniqueKeys: false })?.services ?? {};
+  } catch {
+    return {}; // The API stores whatever text a client sends.
+  }
+}
