@@ -8,7 +8,9 @@ import { invalid, parseChoice } from "../../project/values/values.ts";
 import { deploy } from "../deploy/pipeline.ts";
 import { withTool } from "../deploy/run-tool.ts";
 import { defaultTimeout } from "../deploy/submit.ts";
+import { withChangeGuardFlags } from "../guard/choose-action.ts";
 import type { ProjectFlags } from "../project/open-project.ts";
+import { withProjectFlags } from "../project/open-project.ts";
 import { attendRun, processOf, refused } from "../relay/attend-run.ts";
 import { checkExecOptions, type ExecOptions } from "../relay/exec.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
@@ -25,7 +27,7 @@ interface RunOptions extends ExecOptions, ProjectFlags {
 
 /** Adds `skep service run` */
 export function addServiceRun(service: Command, open: OpenSession): void {
-  withImageFlags(service.command("run"))
+  withImageFlags(withChangeGuardFlags(withProjectFlags(service.command("run"))))
     .description(
       "Run a command in a new task with a service's image, secrets and networks, and remove it afterwards",
     )

@@ -1,7 +1,9 @@
-import { existsSync } from "node:fs";
-import { relative, resolve } from "node:path";
 import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
-import type { ReleaseCreatedJson, ReleaseRequestJson } from "../../api/wire/release.ts";
+import type {
+  ReleaseCreatedJson,
+  ReleaseJson,
+  ReleaseRequestJson,
+} from "../../api/wire/release.ts";
 import { normalizeArchitecture } from "../../base/architectures.ts";
 import { inGoUnits } from "../../base/duration.ts";
 import { requireFeature } from "../../client/connection/daemon-features.ts";
@@ -18,15 +20,12 @@ import type { BuiltStack, ResolveImage } from "../../project/plan/resolve-images
 import { type BuiltImage, resolveChoices } from "../../project/plan/resolve-images.ts";
 import { parseChoice } from "../../project/values/values.ts";
 import { buildRecords } from "../../project/variables/recorded/build-records.ts";
-import {
-  changedComposeFiles,
-  changedVariableSources,
-  droppedBuildArguments,
-} from "../../project/variables/recorded/changed-sources.ts";
+import { droppedBuildArguments } from "../../project/variables/recorded/changed-sources.ts";
 import { BuildFiles } from "../checkout/build-files.ts";
 import { envFindings } from "../checkout/env-findings.ts";
 import { openTurn } from "../checkout/open-checkout.ts";
 import { noteSecondStack, recordTurn } from "../checkout/record-turn.ts";
+import { composeFileNames, sourceFindings } from "../checkout/source-findings.ts";
 import { type GuardFlags, undoGuard } from "../checkout/undo-guard.ts";
 import { patiently } from "../patiently.ts";
 import { makePlan, readLogins } from "../plan/make-plan.ts";
@@ -95,12 +94,16 @@ export async function tryDeploy(
   session: Session,
   flags: DeployFlags,
   named: readonly string[],
-): Promise<ReleaseCreatedJson> {
+): Promise<{ readonly release: ReleaseJson; readonly hasOtherSources: boolean }> {
   const silent = { ...session, print() {}, warn() {} };
   const run = await openDeploy(silent, { ...flags, dryRun: true, yes: true, quiet: true }, named);
   const inputs = await read(run);
   const { request } = await planRelease(run, inputs, await provideImages(run, inputs));
-  return await createRelease(silent, run.project.stack, request, { isDryRun: true });
+  const { Release } = await createRelease(silent, run.project.stack, request, { isDryRun: true });
+  return {
+    release: Release,
+    hasOtherSources: inputs.turn.findings.some(({ kind }) => kind === "sources"),
+  };
 }
 
 async function openDeploy(
@@ -209,26 +212,23 @@ async function provideImages(
 
 // Returns what the release records of its sources, and gives the guard what differs from the last deploy.
 function recordSources(
-  { flags, overrides, project: { stack, folder, sources } }: Deploy,
+  { flags, overrides, project }: Deploy,
   { reading: { redeploy, inputs, secretVersions }, turn, targets }: Read,
   built: BuiltStack,
 ): Pick<ReleaseRequestJson, "Files" | "Inputs"> {
-  const Files = sources.map(({ file }) => (file === "-" ? file : relative(folder, file)));
-  const exists = (path: string) => existsSync(resolve(folder, path));
-  const last = turn.releases.find(
-    (release) => release.State === "deployed" && release.Files.length > 0,
-  );
   const builds = {
-    ...buildOutcomeOf(stack, built, targets, { ...overrides, isSkipped: flags.build === false }),
+    ...buildOutcomeOf(project.stack, built, targets, {
+      ...overrides,
+      isSkipped: flags.build === false,
+    }),
     secretVersions,
   };
   turn.findings.push(
-    ...changedComposeFiles(last, { Files, Place: turn.place }, exists),
-    ...changedVariableSources(redeploy, [...builds.built.keys(), ...builds.unbuilt], exists),
+    ...sourceFindings(project, turn, redeploy, [...builds.built.keys(), ...builds.unbuilt]),
     ...droppedBuildArguments(redeploy, builds),
   );
   return {
-    Files,
+    Files: composeFileNames(project),
     ...(inputs && { Inputs: { ...inputs, Builds: buildRecords(redeploy, builds) } }),
   };
 }

@@ -8,8 +8,12 @@ import { scopedName, serviceNameOf } from "../../project/names.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
 import { compareSpecs } from "../../project/plan/compare-specs.ts";
 import type { StackPlan } from "../../project/plan/plan-stack.ts";
+import { imageOf } from "../../project/plan/resolve-images.ts";
 import { BuildFiles } from "../checkout/build-files.ts";
 import { openTurn } from "../checkout/open-checkout.ts";
+import { sourceFindings } from "../checkout/source-findings.ts";
+import type { ChangeGuardFlags } from "../guard/choose-action.ts";
+import { reviewFindings } from "../guard/review-findings.ts";
 import { makePlan } from "../plan/make-plan.ts";
 import { placeFolders } from "../plan/place-folders.ts";
 import { placeOf } from "../project/git-commit.ts";
@@ -29,7 +33,7 @@ import { defaultTimeout } from "./submit.ts";
 /** The command does not wait longer for the comparison of a service with the project. */
 const comparisonMs = 10_000;
 
-interface ToolFlags extends ProjectFlags {
+interface ToolFlags extends ProjectFlags, ChangeGuardFlags {
   readonly withRegistryAuth?: boolean;
   readonly build?: boolean;
 }
@@ -47,9 +51,12 @@ export async function withTool<T>(
   deploy?: (services: readonly string[]) => Promise<void>,
 ): Promise<T> {
   const tool = await findTool(session, name, flags);
-  if (tool === undefined) return await run(name);
-  if (tool.isDeployed && !flags.build) {
-    if (await isOutdated(session, tool.project.stack, tool.key, flags))
+  if (tool === undefined || (tool.isDeployed && !flags.build)) {
+    if (flags.envFile)
+      throw invalidArgument(
+        `--env-file has no effect on the deployed service ${name}; add --build, or give the command variables with -e`,
+      );
+    if (tool && (await isOutdated(session, tool.project.stack, tool.key, flags)))
       session.warn(
         `${name} runs as it was deployed, which differs from this folder; to run what the folder has, add --build before the service's name`,
       );
@@ -59,7 +66,7 @@ export async function withTool<T>(
   if (missing.length > 0) await deploy?.(missing);
   // Standard output belongs to the command.
   const silent = { ...session, print: () => {} };
-  const plan = await planTool(silent, tool.project, tool.key);
+  const plan = await planTool(silent, tool.project, tool.key, flags);
   const service = must(plan.services[0], "the tool's service").name;
   try {
     await deployStack(silent, plan, {
@@ -122,8 +129,10 @@ async function isOutdated(
   );
   session.client.recentAnswers = undefined;
   const { Spec, PreviousSpec } =
-    planned?.Release.Services.find(({ Name }) => Name === serviceNameOf(stack, key)) ?? {};
+    planned?.release.Services.find(({ Name }) => Name === serviceNameOf(stack, key)) ?? {};
   if (!Spec || !PreviousSpec) return false;
+  // Without the flags and variables of the last deploy, the settings differ although nothing was edited.
+  if (planned?.hasOtherSources) return imageOf(PreviousSpec) !== imageOf(Spec);
   return compareSpecs(PreviousSpec, Spec, () => undefined).some(({ field }) =>
     field.startsWith("TaskTemplate.ContainerSpec."),
   );
@@ -141,9 +150,14 @@ async function missingDependencies(session: Session, project: Project, key: stri
     .filter((name) => !present.some(({ Spec }) => Spec.Name === scopedName(stack, name)));
 }
 
-async function planTool(session: Session, project: Project, key: string): Promise<StackPlan> {
+async function planTool(
+  session: Session,
+  project: Project,
+  key: string,
+  flags: ToolFlags,
+): Promise<StackPlan> {
   const { stack } = project;
-  const { model: written, preview } = await readUp(session, project, {}, [key]);
+  const { model: written, preview, redeploy } = await readUp(session, project, {}, [key]);
   const model = preview.kind ? await previewModel(stack, written) : written;
   const state = await readState(session, stack);
   const isTool = ({ name }: { readonly name: string }) => name === fittedKey(stack, key);
@@ -152,6 +166,19 @@ async function planTool(session: Session, project: Project, key: string): Promis
     await placeOf(project.folder),
     await listReleases(session, stack),
     preview,
+  );
+  const findings = flags.build
+    ? sourceFindings(project, turn, redeploy, [serviceNameOf(stack, key)])
+    : [];
+  await reviewFindings(
+    session,
+    findings.map(({ kind, text }) => ({
+      Kind: kind,
+      Stack: stack,
+      Text: `this command ${text}`,
+      Advice: "",
+    })),
+    flags,
   );
   // Other services decide with the tool what a folder becomes, and one of them may build its image.
   const placed = await placeFolders(session, stack, model, { quiet: true, turn });

@@ -66,7 +66,7 @@ export function projectEquivalent(words: readonly string[]): string | undefined 
 
 /** What takes the place of Compose's flags, by the last word of skep's command. */
 const flagEquivalents: readonly (readonly [commands: string, flags: string, text: string])[] = [
-  ["deploy", "--build --wait", "leave it out, because `skep deploy` always builds and waits"],
+  ["deploy", "--wait", "leave it out, because `skep deploy` always waits"],
   ["deploy", "--force-recreate", "`skep restart` replaces all tasks of the project"],
   ["deploy", "--scale", "`skep scale SERVICE=N` sets the number of tasks"],
   ["deploy", "--remove-orphans", "--prune removes the services that the file lacks"],

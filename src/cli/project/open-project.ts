@@ -52,6 +52,7 @@ export function withProjectFlags(
       "variables for the compose file, in place of .env; a later file takes precedence",
       collect,
     );
+  if (has("--project-directory")) return command;
   return command.option(
     "--project-directory <folder>",
     "where relative paths start (default: the folder of the first compose file)",

@@ -140,6 +140,13 @@ describe("the inputs of each service", function () {
       await app.skep("deploy --env-file prod.env", 1, shell),
       /`-f compose\.yaml -f prod\.yaml`/,
     );
+    assert.doesNotMatch(await app.skep("service run web true"), /WARNING/);
+    assert.match(await app.skep("service run --build web env", 125), /takes DB from \.env/);
+    const run = both.replace("deploy", "service run --build");
+    assert.match(
+      await app.skep(`${run} --env-file prod.env web env`, 0, shell),
+      /^DB=production$/m,
+    );
     assert.match((await app.answer("deploy --on-undo ask", "n")).outcome, /exit 1/);
     assert.doesNotMatch(
       await app.skep(`${both} --env-file prod.env`, 0, { RELEASE: "2" }),

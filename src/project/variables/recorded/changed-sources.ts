@@ -43,7 +43,7 @@ export function changedComposeFiles(
     former.length === files.length &&
     former.every((file, at) => file === files[at] || !exists(file));
   if (isSame) return [];
-  const text = `reads ${someOf(files)}, but the last one read ${someOf(former)}; to deploy as before, give ${flagsText("-f", former)}`;
+  const text = `reads ${someOf(files)}, but the last deploy read ${someOf(former)}; to do as before, give ${flagsText("-f", former)}`;
   return [{ kind: "sources", text }];
 }
 
@@ -71,11 +71,11 @@ export function changedVariableSources(
         from.kind === "shell"
           ? `set it in the shell again, or store it with \`skep env set -p ${reading.context.stack} ${names[0]}\``
           : to.kind === "shell"
-            ? `to deploy as before, run \`unset ${names.join(" ")}\``
-            : `to deploy as before, give ${flagsText("--env-file", envFiles)}`;
+            ? `to do as before, run \`unset ${names.join(" ")}\``
+            : `to do as before, give ${flagsText("--env-file", envFiles)}`;
       return {
         kind: "sources",
-        text: `${fact}, which the last one took from ${from.title}; ${advice}`,
+        text: `${fact}, which the last deploy took from ${from.title}; ${advice}`,
       };
     },
   );
@@ -92,7 +92,7 @@ export function droppedBuildArguments(
   return (groups[0].inputs.Builds?.Services ?? []).flatMap(({ Name, Arguments }): Finding | [] => {
     const dropped = Arguments.filter((name) => built.get(Name)?.includes(name) === false);
     if (dropped.length === 0 || !buildable.includes(Name)) return [];
-    const text = `builds ${Name} without ${flagsText("--build-arg", dropped)}, which the last one had; give it again, or keep the image with --no-build`;
+    const text = `builds ${Name} without ${flagsText("--build-arg", dropped)}, which the last deploy had; give it again, or keep the image with --no-build`;
     return { kind: "sources", text };
   });
 }

@@ -48,7 +48,9 @@ export const examples: Readonly<Record<string, Scenario>> = {
   ),
   "forgotten-file": scenario([{ kind: "deploy", forgets: "-f" }]),
   "forgotten-env-file": scenario([{ kind: "deploy", forgets: "--env-file" }]),
-  "variable-of-ci": scenario([{ kind: "deploy", user: "ci" }], { shells: { ci: ["REGION"] } }),
+  "variable-of-ci": scenario([{ kind: "deploy", user: "ci" }, { kind: "deploy" }], {
+    shells: { ci: ["REGION"] },
+  }),
 };
 
 function scenario(actions: readonly Action[], project: Partial<Project> = {}): Scenario {

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Values } from "../../../support/changes/project.ts";
 import { evaluate, type Inputs, select, without } from "./inputs.ts";
 import type { Observation } from "./observe.ts";
-import { buildVariables, overrideFile, type Project } from "./project.ts";
+import { buildVariables, envFileValues, overrideFile, type Project } from "./project.ts";
 import type { Deploy } from "./scenario.ts";
 import { checkNotWarned, checkWarned, differingSources } from "./slips.ts";
 
@@ -72,7 +72,7 @@ export class Oracle {
       if (!covered.includes(builder)) options.push(withImageOf(builder));
       checkValues("a deploy", name, after[name]?.values, options);
       assert.ok(after[name]?.task, `a deployed service does not run: ${name}`);
-      if ((flag === "--force-recreate" || flag === "-V") && targets.includes(name))
+      if (flag === "-V" && targets.includes(name))
         assert.ok(after[name].task !== before[name]?.task, `a flag has no effect: ${name}`);
       else checkRestart(name, outcome);
       this.#inputs.set(name, inputs);
@@ -234,6 +234,9 @@ export class Oracle {
         if (!differingSources(last, given).has(source)) continue;
         // A return to the stored value is what `env set` has asked for.
         if (source in this.stored && !(source in given.shell)) continue;
+        // Giving a variable its first value, as in `TAG=2 skep deploy`, is an ordinary deploy.
+        const hadValue = source in { ...envFileValues(inputs.hasEnvFile), ...inputs.shell };
+        if (source in given.shell && !hadValue) continue;
         const [wanted, intended] = [this.#evaluate(name, given), this.#evaluate(name, corrected)];
         const changed = Object.keys({ ...old, ...actual }).filter(
           (key) => actual && wanted[key] !== intended[key] && old[key] !== actual[key],

@@ -116,7 +116,7 @@ export class PartialPlay {
   }
 
   async #deploy(action: Deploy): Promise<void> {
-    const { flag, ...plain } = action;
+    const { flag } = action;
     const { user, inputs, flags } = this.#checkout(action);
     const args = Object.entries(inputs.buildArgs).map((entry) => entry.join("="));
     const line = ["deploy", flags, flag ?? [], args, action.named ?? []].flat().join(" ");
@@ -124,10 +124,7 @@ export class PartialPlay {
     const outcome = await this.#skep(action.named ? "partial deploy" : "deploy", line, {
       user,
       shell: inputs.shell,
-      // Skep may answer these flags of Compose with advice. The user then leaves them out.
-      refusal: /unknown option '--(build|force-recreate)'/,
     });
-    if (outcome.isRefused) return await this.#deploy(plain);
     if (flag) this.events.push(flag);
     if (action.forgets) this.events.push(`forgotten ${action.forgets}`);
     this.#oracle.checkDeploy(

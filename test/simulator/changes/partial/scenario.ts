@@ -5,7 +5,6 @@ import { drawProject, type Project, someOf, variables } from "./project.ts";
 
 const flags = [
   "--build",
-  "--force-recreate",
   "--pull",
   "--no-cache",
   "--no-build",

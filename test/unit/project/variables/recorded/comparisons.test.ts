@@ -51,7 +51,7 @@ table(
   {
     "names a forgotten env file": [
       [{ envFile: ["prod.env", "DB=a"] }, { envFile: [".env", "DB=b"] }],
-      /^takes DB from \.env, which the last one took from prod\.env/,
+      /^takes DB from \.env, which the last deploy took from prod\.env/,
     ],
     "names a variable that only CI has": [[{ shell: { DB: "a" } }, {}], /^has no value for DB/],
     "names a shell that overrides a file": [

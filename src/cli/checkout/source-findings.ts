@@ -1,0 +1,30 @@
+import { existsSync } from "node:fs";
+import { relative, resolve } from "node:path";
+import type { Finding } from "../../project/undoing/finding.ts";
+import type { Redeploy } from "../../project/variables/recorded/build-records.ts";
+import {
+  changedComposeFiles,
+  changedVariableSources,
+} from "../../project/variables/recorded/changed-sources.ts";
+import type { Project } from "../project/open-project.ts";
+import type { Turn } from "./open-checkout.ts";
+
+/** Pure: the compose files as a release names them. */
+export function composeFileNames({ folder, sources }: Project): string[] {
+  return sources.map(({ file }) => (file === "-" ? file : relative(folder, file)));
+}
+
+/** How the compose files, and the sources of the variables of `services`, differ from those of the last deploy. */
+export function sourceFindings(
+  project: Project,
+  { releases, place }: Turn,
+  redeploy: Redeploy,
+  services: readonly string[],
+): Finding[] {
+  const exists = (path: string) => existsSync(resolve(project.folder, path));
+  const last = releases.find(({ State, Files }) => State === "deployed" && Files.length > 0);
+  return [
+    ...changedComposeFiles(last, { Files: composeFileNames(project), Place: place }, exists),
+    ...changedVariableSources(redeploy, services, exists),
+  ];
+}
