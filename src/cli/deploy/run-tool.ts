@@ -1,7 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { fittedKey } from "../../api/syntax/fitted-key.ts";
+import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import { must } from "../../base/assert.ts";
-import { invalidArgument } from "../../base/errors.ts";
+import { failedPrecondition, invalidArgument } from "../../base/errors.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { toolModel } from "../../project/meaning/tool-model.ts";
 import { scopedName, serviceNameOf } from "../../project/names.ts";
@@ -19,7 +20,7 @@ import { placeFolders } from "../plan/place-folders.ts";
 import { placeOf } from "../project/git-commit.ts";
 import { openProject, type Project, type ProjectFlags } from "../project/open-project.ts";
 import { parseFiles } from "../project/read-files.ts";
-import { readUp } from "../project/read-up.ts";
+import { nodesOf, readUp } from "../project/read-up.ts";
 import { deployStack } from "../rollout/deploy-stack.ts";
 import { problemText, type Session } from "../session.ts";
 import { listReleases } from "../stacks/release-calls.ts";
@@ -62,6 +63,11 @@ export async function withTool<T>(
       );
     return await run(name);
   }
+  // An older leader would not notice a second server on the service's data.
+  if (tool.isDeployed && !(await nodesOf(session)).recordsServiceInputs)
+    throw failedPrecondition(
+      `--build needs Skep ${firstVersion("service-inputs")} on all managers; upgrade them, or deploy the service first`,
+    );
   const missing = deploy ? await missingDependencies(session, tool.project, tool.key) : [];
   if (missing.length > 0) await deploy?.(missing);
   // Standard output belongs to the command.
@@ -167,9 +173,13 @@ async function planTool(
     await listReleases(session, stack),
     preview,
   );
-  const findings = flags.build
-    ? sourceFindings(project, turn, redeploy, [serviceNameOf(stack, key)])
-    : [];
+  const name = serviceNameOf(stack, key);
+  const findings = flags.build ? sourceFindings(project, turn, redeploy, [name]) : [];
+  const lastBuild = redeploy.groups[0].inputs.Builds?.Services.find(({ Name }) => Name === name);
+  if (flags.build && lastBuild?.Arguments.length)
+    session.warn(
+      `this build lacks ${lastBuild.Arguments.join(", ")}, which the last deploy set with --build-arg`,
+    );
   await reviewFindings(
     session,
     findings.map(({ kind, text }) => ({

@@ -1,3 +1,4 @@
+import { composeServiceLabel } from "../../api/syntax/compose-labels.ts";
 import { fittedKey } from "../../api/syntax/fitted-key.ts";
 import { filesTargetOf } from "../../api/syntax/project-files/marks.ts";
 import { objectName, serviceNameOf } from "../names.ts";
@@ -48,7 +49,12 @@ export function toolModel(
   const service = {
     name: fittedKey(stack, `${tool.name}-${suffix}`),
     dependsOn: [],
-    fields: { ...fields, networks, deploy: { resources, placement, replicas: 0 } },
+    fields: {
+      ...fields,
+      labels: { [composeServiceLabel]: tool.name, ...fields.labels },
+      networks,
+      deploy: { resources, placement, replicas: 0 },
+    },
   };
   return {
     ...model,

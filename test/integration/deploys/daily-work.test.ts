@@ -311,7 +311,12 @@ describe("the day's work in a project's folder", function () {
   /** Runs a script in the project's folder, and resolves with all that it has printed. */
   async function sh(script: string, expected = 0): Promise<string> {
     const PATH = `${shop.folder}/bin:${dirname(binaries.skep)}:${process.env["PATH"]}`;
-    const env = { PATH, HOME: shop.folder, SKEP_HOST: `unix://${cluster.first.socket}` };
+    const env = {
+      PATH,
+      SKEP_WRAP: "0",
+      HOME: shop.folder,
+      SKEP_HOST: `unix://${cluster.first.socket}`,
+    };
     const options = { cwd: shop.folder, env, timeoutMs: 120_000 };
     const { exitCode, stdout } = await tryCommand(
       "sh",

@@ -112,6 +112,44 @@ describe("the inputs of each service", function () {
     assert.match(await app.skep("deploy"), /builds flags_web without `--build-arg COLOUR`/);
   });
 
+  it("restart nothing without its stopped dependency, and start no second server", async () => {
+    const app = project("needs", {
+      "compose.yaml": compose(
+        {
+          db: `${plain}, environment: [PW], volumes: ["data:/data"]`,
+          web: `${plain}, environment: [PW, LEVEL], depends_on: { db: { condition: service_started } }`,
+        },
+        "volumes: { data: {} }",
+      ),
+    });
+    await app.skep("deploy");
+    assert.match(
+      await app.skep("service run --build db", 125),
+      /needs_db is running with volume needs_data/,
+    );
+    await app.skep("stack stop db");
+    const { length } = await app.tasks();
+    assert.match(await app.skep("env set PW=hunter2"), /needs_web would restart without it/);
+    assert.match(await app.skep("env set LEVEL=debug", 1), /needs_db is stopped/);
+    assert.equal((await app.tasks()).length, length);
+  });
+
+  it("do not hide a bad value of a stopped service behind its former one", async () => {
+    const app = project("bad", {
+      "compose.yaml": compose({ web: `${plain}, entrypoint: [$PROGRAM]` }).replace(
+        "monitor:",
+        "order: start-first, monitor:",
+      ),
+      ".env": "PROGRAM=env",
+    });
+    await app.skep("deploy");
+    await app.skep("stack stop");
+    await app.skep("env set PROGRAM=absent");
+    assert.match(await app.skep("stack start --wait-timeout 8s", 1), /did not start/);
+    await app.skep("env set PROGRAM=env");
+    assert.equal(await app.skep("service exec web echo up"), "up\n");
+  });
+
   it("never give a service the image that another stack has built under its name", async () => {
     const files = (code: string) => ({
       "compose.yaml": compose({ web: "build: ., image: shared", worker: "image: shared" }),

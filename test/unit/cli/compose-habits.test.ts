@@ -50,7 +50,7 @@ const inProject: readonly Row[] = [
   ["-f other.yaml up", 125, /-f follows the command/],
   ["scale -d web=5 wbe=2", 1, /^(?!.*scaled).*wbe not found/s],
   ["-f other.yaml logs", 125, /--file/],
-  ["deploy --build --scale=web=2", 125, /always builds.*`skep scale /s],
+  ["deploy --wait --scale=web=2", 125, /always waits.*`skep scale /s],
   ["events --json", 125, /--format json/],
   ["events web", 1, /--filter service=shop_web`/],
   ["exec -d web sh", 125, /background/],

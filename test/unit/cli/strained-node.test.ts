@@ -36,7 +36,7 @@ describe("a strained node without tasks", () => {
     "node inspect busy": /"Kind": "node-load"/,
     "node inspect --pretty busy": /the load is about 46.*Load:\s+46.00.*Disk in use:\s+93.0%/s,
     status:
-      /node-load +warning .* node busy is overloaded.*\ndisk-filling .*volume shop_db grows most/,
+      /node-load +warning .* node busy is overloaded.*\ndisk-filling .*volume shop_db grows most/s,
   })) {
     it(`shows in ${given}`, async () => {
       assert.match((await daemon.skep(...given.split(" "))).output, want);

@@ -4,6 +4,7 @@ import { restartPolicyOf } from "../../../model/defaults.ts";
 import { isBarred } from "../../../model/handover/bars.ts";
 import { isJob } from "../../../model/service-mode.ts";
 import { asksTheSame, sameContainer } from "../../../model/specs/same-specs.ts";
+import { timestampMs } from "../../../model/time.ts";
 import type { Action } from "../actions.ts";
 import { haveSameSpec } from "../dirty.ts";
 import { fitsNowhere, isPrepared } from "../handover/handover.ts";
@@ -40,6 +41,7 @@ export function fallbackOf(service: Service, slot: Slot): Task | undefined {
     (task) => runningAtMs(task) !== undefined || (!startFirst && wasStarted(task)),
   );
   if (started === undefined || specVersionOf(started) === version) return undefined;
+  if (wasReplacedWhileStopped(service, started)) return undefined;
   if (asksTheSame(started.spec, service.spec?.task)) return undefined;
   const last = slot.tasks.findLast((task) => specVersionOf(task) === specVersionOf(started));
   // A node that has had no task of a global service for several updates must not return to what it ran then.
@@ -127,6 +129,15 @@ function createCopy(service: Service, slot: Slot, old: Task, context: DecisionCo
     task: { ...task, spec, specVersion, logDriver },
     specVersion: specVersionOf(service),
   };
+}
+
+// No update watches such a spec, so the old one would hide its failure for good.
+function wasReplacedWhileStopped(
+  { startedAt, specHistory, updateStatus }: Service,
+  old: Task,
+): boolean {
+  if (!startedAt || !specHistory || updateStatus) return false;
+  return Math.max(timestampMs(specHistory.since), createdAtMs(old)) < timestampMs(startedAt);
 }
 
 // A task that ends quickly is never seen running.

@@ -23,6 +23,7 @@ import { withSharedFiles } from "../data/managed/shared-files.ts";
 import { admitExpiry } from "../stacks/expiry/admit.ts";
 import { withPresentContent } from "../stacks/variables/based-request.ts";
 import { withEarlierInputs } from "../stacks/variables/earlier-inputs.ts";
+import { admitOlderBuilds } from "../stacks/variables/older-versions/clients.ts";
 import { admitInputs, storeChanged, withInputsOf } from "../stacks/variables/release-inputs.ts";
 import { checkRevision } from "../stacks/variables/revision.ts";
 import { type MoveContext, rollOutToOthers } from "./apply-move.ts";
@@ -146,6 +147,7 @@ export function acceptRelease(
       .map(({ name }) => `service ${name} stays stopped; \`skep stack start\` starts it`),
     ...(request.isRollback ? encryptionWarnings(tx, content) : []),
     ...admitInputs(tx, request, release, serving),
+    ...admitOlderBuilds(given, releases),
     ...damageWarnings(release.steps),
     ...formerFilesWarnings(tx, release),
     ...outsiderWarnings(tx, release, context),

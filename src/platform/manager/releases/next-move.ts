@@ -90,8 +90,8 @@ export function gatesOf(
     const other = byName.get(name);
     const service = other && serviceOf(view, other);
     if (!other || !service || other.action === "STEP_RECORD") return [];
-    // A service that stays stopped needs no other, and nothing can wait for it.
-    if (step.staysStopped || other.staysStopped) return [];
+    // A service that stays stopped needs no other. If it changes, the client has checked that nothing waits for it.
+    if (step.staysStopped || (other.staysStopped && other.action !== "STEP_KEEP")) return [];
     // A rollback runs no job, so it waits for none.
     if (rollbackTo > 0 && runsOnce(steps, other)) return [];
     const sinceMs = other.begunAt ? timestampMs(other.begunAt) : reachedMs;

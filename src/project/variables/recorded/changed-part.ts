@@ -4,6 +4,7 @@ import type { ServiceJson } from "../../../api/wire/service.ts";
 import { lastOfEach } from "../../../base/lists.ts";
 import { serviceNameOf } from "../../names.ts";
 import { withOnlyServices } from "../../plan/choose-services.ts";
+import { isDatabaseSpec } from "../../plan/database-images.ts";
 import type { FileStep, ServiceStep, StackPlan } from "../../plan/plan-stack.ts";
 import type { StackModel } from "../../schema/stack-model.ts";
 import { fileRequests, networkRequests } from "../../specs/stack-objects.ts";
@@ -33,8 +34,7 @@ export function changedPart(
     if (!present || (changes.length === 0 && !usesAny(step, secrets, configs))) continue;
     const key = withProfile.find((one) => serviceNameOf(stack, one) === name);
     if (key !== undefined && wouldRunAgain(present)) skipped.push(key);
-    // The leader keeps the dependencies of the release.
-    else services.push({ ...step, dependsOn: [] });
+    else services.push(step);
   }
   const networks = networkRequests(stack, after).filter((request) =>
     isNew(request, networkRequests(stack, before)),
@@ -51,6 +51,9 @@ export function joinParts(
   parts: readonly { readonly plan: StackPlan; readonly after: StackModel }[],
 ): StackPlan | Blocker {
   const plans = parts.map(({ plan }) => plan);
+  const steps = plans.flatMap(({ services }) => services);
+  const blocker = stoppedDependency(steps);
+  if (blocker) return blocker;
   const files = { secrets: [] as FileStep[], configs: [] as FileStep[] };
   for (const kind of ["secrets", "configs"] as const) {
     files[kind] = lastOfEach(
@@ -70,12 +73,30 @@ export function joinParts(
   }
   return {
     ...files,
-    services: plans.flatMap(({ services }) => services),
+    // The leader keeps the dependencies of the release.
+    services: steps.map((step) => ({ ...step, dependsOn: [] })),
     networks: lastOfEach(plans.flatMap(({ networks }) => networks).reverse(), ({ Name }) => Name),
     imageVolumes: new Map(plans.flatMap(({ imageVolumes }) => [...(imageVolumes ?? [])])),
     orphans: [],
     warnings: plans.flatMap(({ warnings }) => warnings),
   };
+}
+
+// Running services and migrations could not start with their new values. Few files declare all users of a database.
+function stoppedDependency(steps: readonly ServiceStep[]): Blocker | undefined {
+  const running = steps.filter(({ present }) => !present?.Stopped);
+  for (const { name, spec } of steps.filter(({ present }) => present?.Stopped)) {
+    const dependant = running.find(
+      ({ dependsOn }) =>
+        isDatabaseSpec(spec) ||
+        dependsOn.some(({ service, condition }) => service === name && condition),
+    );
+    if (dependant)
+      return {
+        blocker: `service ${name} is stopped, and ${dependant.name} would restart without it`,
+      };
+  }
+  return undefined;
 }
 
 function isNew<T>(request: T, earlier: readonly T[]): boolean {

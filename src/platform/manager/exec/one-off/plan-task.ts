@@ -1,3 +1,4 @@
+import { composeServiceLabel } from "../../../../api/syntax/compose-labels.ts";
 import { routesLabel } from "../../../../api/syntax/service-labels.ts";
 import { describeStorage } from "../../../../api/syntax/storage-path.ts";
 import { must } from "../../../../base/assert.ts";
@@ -12,7 +13,9 @@ import { exclusiveFilesOf } from "../../../../model/database-files.ts";
 import { requireFeature } from "../../../../model/features/availability.ts";
 import { pathLimitOf } from "../../../../model/host-paths/path-limit.ts";
 import { isServing } from "../../../../model/networks/endpoint-assignments.ts";
+import { stackOfSpec } from "../../../../model/releases.ts";
 import { desiredReplicas, isGlobal, isGlobalJob } from "../../../../model/service-mode.ts";
+import { isScaledToZero } from "../../../../model/stopped-service.ts";
 import { confinedOptionLabels } from "../../../../model/task-options.ts";
 import { checkContainer } from "../../../../model/validate/container.ts";
 import { namedVolumesOf } from "../../../../model/volumes/task-volumes.ts";
@@ -44,7 +47,8 @@ export function planOneOff(
     throw new ClusterError("ABORTED", `service ${name} has just changed; run the command again`);
   }
   const like = taskLike(service, request.slot, context);
-  const running = view.tasksOfService(service.id).filter(isServing);
+  const deployed = deployedServiceOf(view, service);
+  const running = view.tasksOfService(deployed.id).filter(isServing);
   const nodeId = nodeFor(view, like, running);
   const shared = dataVolumesOf(view, service, like).filter(
     (volume) =>
@@ -55,11 +59,11 @@ export function planOneOff(
       ),
   );
   const volumes = `volume ${shared.map((volume) => volume.name).join(" and ")}`;
-  const files = running.length > 0 ? exclusiveFilesOf(service.spec) : undefined;
+  const files = running.length > 0 ? exclusiveFilesOf(deployed.spec) : undefined;
   const inUse = shared.length > 0 ? volumes : files && describeStorage(files.path);
   if (inUse && command.args.length + request.entrypoint.length === 0) {
     throw failedPrecondition(
-      `service ${name} is running with ${inUse}, and a second copy of its program could damage the data; give a command, or scale the service to 0 first`,
+      `service ${deployed.spec?.annotations?.name} is running with ${inUse}, and a second copy of its program could damage the data; give a command, or scale the service to 0 first`,
     );
   }
   const own = like.spec?.placement;
@@ -95,6 +99,19 @@ export function waitsForVolumes(
   const request = must(oneOff, "the request for a task");
   const service = resolve(view, "service", request.serviceId);
   return dataAnchorOf(view, taskLike(service, request.slot, context)).kind === "wait";
+}
+
+// For `service run --build`, the client makes a copy without tasks of a deployed service, which has the same data.
+function deployedServiceOf(view: StoreView, service: Service): Service {
+  const keyOf = ({ spec }: Service) => spec?.task?.container?.labels[composeServiceLabel];
+  const [stack, key] = [stackOfSpec(service.spec), keyOf(service)];
+  if (!key || !isScaledToZero(service)) return service;
+  const isOriginal = (other: Service) =>
+    stackOfSpec(other.spec) === stack &&
+    !other.pendingDelete &&
+    !isScaledToZero(other) &&
+    (keyOf(other) === key || other.spec?.annotations?.name === `${stack}_${key}`);
+  return [...view.all("service")].find(isOriginal) ?? service;
 }
 
 // As with `docker compose run`, the command gets none of what the service's own containers keep.

@@ -70,7 +70,7 @@ export function noLeaderProblem(view: StoreView): Problem {
   const voters = votersOf(view);
   const need =
     voters.length > 1
-      ? `${majorityOf(voters)} of the managers ${namesOf(voters)} must run and reach each other. Start the missing ones; if they are lost for good, run "skep swarm init --force-new-cluster" on one that is left`
+      ? `${majorityOf(voters)} of the managers ${namesOf(voters)} must run and reach each other. Start the missing ones; if they are lost for good, run "skep swarm init --force-new-cluster" as root on one that is left`
       : 'its manager cannot write or is still starting; run "skep system doctor" there';
   const text = `the swarm has no leader, so nothing is changed or rescheduled: ${need}`;
   return problemOf(theSwarm, "no-leader", text);

@@ -16,7 +16,10 @@ export function withEarlierInputs(
 ): CreateReleaseRequest {
   const { origin, keptServices } = request;
   if (!origin?.inputs || origin.inputs.basedOn || request.isRollback) return request;
-  const { earlier: _, ...inputs } = origin.inputs;
+  const { earlier: _, ...given } = origin.inputs;
+  // Clients up to 0.6.0 drop the versions of build secrets, which the next newer one needs.
+  const builds = given.builds ?? (hasSecretVersions(present) && present?.origin?.inputs?.builds);
+  const inputs = { ...given, ...(builds && { builds }) };
   const groups: ServiceInputs[] = [];
   let length = 0;
   for (const recorded of present ? groupsOf(present) : []) {
@@ -34,6 +37,10 @@ export function withEarlierInputs(
     ...request,
     origin: { ...origin, inputs: { ...inputs, ...(groups.length > 0 && { earlier: { groups } }) } },
   };
+}
+
+export function hasSecretVersions(release: Release | undefined): boolean {
+  return Object.keys(release?.origin?.inputs?.builds?.secretVersions ?? {}).length > 0;
 }
 
 function groupsOf({ origin, steps }: Release): ServiceInputs[] {

@@ -6,7 +6,9 @@ import type { CreateReleaseRequest } from "../../../../../gen/skep/CreateRelease
 import type { Release } from "../../../../../gen/skep/Release.ts";
 import type { ServiceSpec } from "../../../../../gen/skep/ServiceSpec.ts";
 import { fileTables } from "../../../../../manager/common/file-references.ts";
+import { hasSucceeded } from "../../../../../model/releases.ts";
 import type { StoreView } from "../../../../../store/store-view.ts";
+import { hasSecretVersions } from "../earlier-inputs.ts";
 import { hiddenOf } from "../hidden.ts";
 import { stackChanged } from "../revision.ts";
 import { decideValues, importedValues, storedImports, storedValues } from "../stored.ts";
@@ -63,6 +65,28 @@ export function checkNothingRedacted(view: StoreView, request: CreateReleaseRequ
       );
     }
   }
+}
+
+/**
+ * Returns a warning if a client up to 0.6.0 has built without the versions of the stored build secrets. Throws
+ * FAILED_PRECONDITION if it has thereby found the image of an earlier release. `releases` come newest first.
+ */
+export function admitOlderBuilds(
+  { origin, services, isRollback }: CreateReleaseRequest,
+  releases: readonly Release[],
+): string[] {
+  const present = releases.find(hasSucceeded);
+  if (isRollback || !origin?.inputs || origin.inputs.builds || !hasSecretVersions(present))
+    return [];
+  const has = (release: Release | undefined, image: string) =>
+    release?.steps.some((step) => step.image === image);
+  const images = services
+    .flatMap(({ buildKey, spec }) => (buildKey && spec?.task?.container?.image) || [])
+    .filter((image) => !has(present, image));
+  const text = `this client may bring back a former build secret; upgrade it to Skep ${firstVersion("service-inputs")} or later, or use --no-cache`;
+  if (images.some((image) => releases.some((release) => has(release, image))))
+    throw failedPrecondition(text);
+  return images.length > 0 ? [text] : [];
 }
 
 // The variables whose values a service or secret has before the release, and not after it.

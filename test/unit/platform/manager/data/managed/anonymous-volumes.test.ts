@@ -146,7 +146,11 @@ table(
   ([mount, renewsVolumes, given]: [string, boolean, State?]) =>
     withRenewals(
       stateWith({ node: [aHost(1, imageDeclaring())], ...given }),
-      partOf<CreateReleaseRequest>({ renewsVolumes, services: [{ spec: db(mount).spec }] }),
+      partOf<CreateReleaseRequest>({
+        renewsVolumes,
+        dependencies: [],
+        services: [{ spec: db(mount).spec }],
+      }),
       () => "new",
     ).services[0]?.spec?.task?.container,
   {
