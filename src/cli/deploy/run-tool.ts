@@ -116,7 +116,7 @@ async function findTool({ client }: Session, name: string, flags: ToolFlags) {
     return { project, key, isDeployed: await exists(fullName(key)) };
   if (!flags.build) return undefined;
   throw invalidArgument(
-    `--build needs a service of the project, not ${name}; the project has ${keys.sort().join(", ")}`,
+    `--build needs a service of the project, not ${name}; the project has ${keys.join(", ")}`,
   );
 }
 

@@ -5,7 +5,7 @@ import {
   changedComposeFiles,
   changedVariableSources,
 } from "../../../../../src/project/variables/recorded/changed-sources.ts";
-import { type InputGroups } from "../../../../../src/project/variables/recorded/input-groups.ts";
+import type { InputGroups } from "../../../../../src/project/variables/recorded/input-groups.ts";
 import { pendingVariables } from "../../../../../src/project/variables/recorded/pending.ts";
 import { table } from "../../../../support/tables.ts";
 
