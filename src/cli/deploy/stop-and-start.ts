@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import { parse } from "yaml";
 import type { NodeJson } from "../../api/wire/node.ts";
+import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { serviceNameOf } from "../../project/names.ts";
@@ -17,6 +18,7 @@ import { isOnlyOnDownNodes, tasksByNode, warnOfUnreachable } from "../rollout/un
 import { filterQuery, type OpenSession, type Session } from "../session.ts";
 import { getRelease, listReleases } from "../stacks/release-calls.ts";
 import { servicesOf } from "../stacks/stack-state.ts";
+import { startOutcome } from "./start-outcome.ts";
 import { timeoutOf } from "./submit.ts";
 
 type Verb = "stop" | "start";
@@ -71,33 +73,74 @@ async function run(session: Session, verb: Verb, words: string[], flags: Flags):
   const { stack, names } = await stackAndServices(session, words, flags);
   const all = (await servicesOf(session, stack)).map(({ Spec }) => Spec.Name);
   const chosen = namesInStack(stack, names.length > 0 ? names : all, all);
-  const groups = startOrder([...new Set(chosen)], await dependenciesIn(session, stack));
+  const present = (await listReleases(session, stack)).find(({ State }) => State === "deployed");
+  const needs = await dependenciesIn(session, stack, present);
+  const groups = startOrder([...new Set(chosen)], needs);
+  const awaited = await awaitedServices(session, present, verb === "start" ? chosen : []);
   const extras =
     verb === "stop"
       ? await guardShutdown(session, flags, async () => ({ StoppedServices: chosen }))
       : {};
   const untilMs = session.now() + timeoutMs;
-  const late: string[] = [];
+  const [late, skipped]: [string[], string[]] = [[], []];
+  const isBlocking = (name: string) =>
+    skipped.includes(name) ||
+    (awaited.has(name) && late.includes(name) && !session.interrupted.aborted);
   session.setUnfinished?.(`run the command again to ${verb} the rest`);
-  // After Ctrl-C or the timeout the rest follows at once, so that no stack stays half stopped.
-  for (const group of verb === "start" ? groups : groups.reverse()) {
+  // After Ctrl-C or the timeout the rest follows at once, so that no stack stays half stopped. A migration that fails
+  // or times out does keep its dependants stopped.
+  for (const names of verb === "start" ? groups : groups.reverse()) {
+    skipped.push(...names.filter((name) => needs.get(name)?.some(isBlocking)));
+    const group = names.filter((name) => !skipped.includes(name));
     for (const name of group) {
       const post = () => session.client.services[verb](name, extras);
       await patiently(session, post).catch(explainOldDaemon(`skep stack ${verb}`));
       session.print(`${verb === "stop" ? "Stopping" : "Starting"} service ${name}`);
     }
     for (const name of flags.detach ? [] : group) {
-      if (!(await waitFor(session, verb, name, untilMs))) late.push(name);
+      if (!(await waitFor(session, verb, name, untilMs, awaited.get(name)))) late.push(name);
     }
   }
+  if (skipped.length > 0)
+    session.warn(
+      `${skipped.join(", ")} did not start, because a service that must complete first has not; to start anyway, run \`skep stack start ${stack} ${skipped.join(" ")}\``,
+    );
   if (late.length === 0 || session.interrupted.aborted) return;
   const hint = `see \`skep stack ps ${stack}\` and \`skep stack logs ${stack}\``;
-  throw new Error(`${late.join(", ")} did not ${verb} within ${flags.waitTimeout}; ${hint}`);
+  const when = session.now() > untilMs ? ` within ${flags.waitTimeout}` : "";
+  throw new Error(`${late.join(", ")} did not ${verb}${when}; ${hint}`);
+}
+
+/** The services whose completion the `chosen` ones wait for, each with the IDs of its present tasks. */
+async function awaitedServices(
+  { client }: Session,
+  present: ReleaseJson | undefined,
+  chosen: readonly string[],
+): Promise<Map<string, string[]>> {
+  const awaited = new Map<string, string[]>();
+  const steps = present?.Services.filter(({ Name }) => chosen.includes(Name)) ?? [];
+  for (const { Service, Condition } of steps.flatMap(({ DependsOn }) => DependsOn)) {
+    if (
+      Condition !== "service_completed_successfully" ||
+      !chosen.includes(Service) ||
+      awaited.has(Service)
+    )
+      continue;
+    const tasks = await client.tasks.list({ filters: filterQuery([], { service: [Service] }) });
+    awaited.set(
+      Service,
+      tasks.map(({ ID }) => ID),
+    );
+  }
+  return awaited;
 }
 
 // The steps of a release have only the dependencies with a condition, and its compose file has all.
-async function dependenciesIn(session: Session, stack: string): Promise<Map<string, string[]>> {
-  const present = (await listReleases(session, stack)).find(({ State }) => State === "deployed");
+async function dependenciesIn(
+  session: Session,
+  stack: string,
+  present: ReleaseJson | undefined,
+): Promise<Map<string, string[]>> {
   const text = present && (await getRelease(session, stack, present.Number)).Compose;
   const services: Record<string, { depends_on?: string[] | object }> =
     parse(text ?? "", { logLevel: "silent", maxAliasCount: -1 })?.services ?? {};
@@ -110,11 +153,13 @@ async function dependenciesIn(session: Session, stack: string): Promise<Map<stri
   );
 }
 
+// `formerTasks` is given for a service that must complete.
 async function waitFor(
   session: Session,
   verb: Verb,
   name: string,
   untilMs: number,
+  formerTasks?: readonly string[],
 ): Promise<boolean> {
   const { client, interrupted } = session;
   const progress = new Progress(session);
@@ -129,10 +174,19 @@ async function waitFor(
     );
     if (Boolean(service.Stopped) !== (verb === "stop"))
       throw new Error(`somebody else has ${service.Stopped ? "stopped" : "started"} ${name} again`);
-    const { isUp, errors } = convergenceOf(service, tasks, nodes);
-    const hasStarted = isUp || isJob(service.Spec);
-    if (verb === "stop" ? hasStopped(session, name, tasks, nodes) : hasStarted) return true;
-    if (verb === "start") progress.show(errors.map((text) => `${name} ${text}`));
+    if (verb === "stop" && hasStopped(session, name, tasks, nodes)) return true;
+    if (verb === "start") {
+      const { isUp, errors } = convergenceOf(service, tasks, nodes);
+      const outcome = startOutcome({
+        standing: service.Standing,
+        isUp: isUp || isJob(service.Spec),
+        isAwaited: formerTasks !== undefined,
+        hasNewTask: tasks.some(({ ID }) => !formerTasks?.includes(ID)),
+      });
+      if (outcome === "done") return true;
+      progress.show(errors.map((text) => `${name} ${text}`));
+      if (outcome === "failed") break;
+    }
     if (session.now() > untilMs) break;
   }
   return false;

@@ -60,7 +60,7 @@ export async function planValues(
     parts.push(part);
   }
   const last = must(parts[0], "the last deploy's services");
-  const plan = joinParts(stack, parts);
+  const plan = joinParts(stack, parts, services);
   if ("blocker" in plan) return plan;
   if (plan.networks.length > 0 && !last.to.Imports)
     return {

@@ -130,7 +130,7 @@ describe("the inputs of each service", function () {
     await app.skep("stack stop db");
     const { length } = await app.tasks();
     assert.match(await app.skep("env set PW=hunter2"), /needs_web would restart without it/);
-    assert.match(await app.skep("env set LEVEL=debug", 1), /needs_db is stopped/);
+    assert.match(await app.skep("env set LEVEL=debug"), /needs_db is stopped/);
     assert.equal((await app.tasks()).length, length);
   });
 
@@ -149,6 +149,28 @@ describe("the inputs of each service", function () {
     await app.skep("env set PROGRAM=env");
     assert.equal(await app.skep("service exec web echo up"), "up\n");
   });
+
+  for (const [stack, mode] of Object.entries({
+    job: "deploy: { mode: replicated-job, restart_policy: { condition: none } }",
+    once: 'restart: "no"',
+  }))
+    it(`start a service only after its changed migration (${stack})`, async () => {
+      const app = project(stack, {
+        "compose.yaml": compose(
+          {
+            web: `${plain}, depends_on: { migrate: { condition: service_completed_successfully } }`,
+          },
+          `  migrate: { ${plain}, command: [sh, -c, "sleep 1; test $PW != bad"], ${mode} }`,
+        ),
+        ".env": "PW=one",
+      });
+      for (const line of ["deploy", "stack stop", "stack start", "stack stop", "env set PW=bad"])
+        await app.skep(line);
+      assert.match(await app.skep("stack start", 1), /_web did not start, because/);
+      await app.skep("env set PW=two");
+      await app.skep("stack start");
+      assert.equal(await app.skep("service exec web echo up"), "up\n");
+    });
 
   it("never give a service the image that another stack has built under its name", async () => {
     const files = (code: string) => ({

@@ -144,7 +144,10 @@ export function acceptRelease(
         ({ action, wasStopped, staysStopped }) =>
           staysStopped || (wasStopped && action === "STEP_KEEP"),
       )
-      .map(({ name }) => `service ${name} stays stopped; \`skep stack start\` starts it`),
+      .map(
+        ({ name }) =>
+          `service ${name} stays stopped; \`skep stack start ${stack} ${name}\` starts it`,
+      ),
     ...(request.isRollback ? encryptionWarnings(tx, content) : []),
     ...admitInputs(tx, request, release, serving),
     ...admitOlderBuilds(given, releases),

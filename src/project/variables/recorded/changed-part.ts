@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { scheduleIn } from "../../../api/syntax/service-labels.ts";
-import type { ServiceJson } from "../../../api/wire/service.ts";
+import type { ServiceJson, ServiceSpecJson } from "../../../api/wire/service.ts";
 import { lastOfEach } from "../../../base/lists.ts";
 import { serviceNameOf } from "../../names.ts";
 import { withOnlyServices } from "../../plan/choose-services.ts";
@@ -49,10 +49,11 @@ export function changedPart(
 export function joinParts(
   stack: string,
   parts: readonly { readonly plan: StackPlan; readonly after: StackModel }[],
+  running: readonly ServiceJson[],
 ): StackPlan | Blocker {
   const plans = parts.map(({ plan }) => plan);
   const steps = plans.flatMap(({ services }) => services);
-  const blocker = stoppedDependency(steps);
+  const blocker = stoppedDependency(steps, running);
   if (blocker) return blocker;
   const files = { secrets: [] as FileStep[], configs: [] as FileStep[] };
   for (const kind of ["secrets", "configs"] as const) {
@@ -82,21 +83,29 @@ export function joinParts(
   };
 }
 
-// Running services and migrations could not start with their new values. Few files declare all users of a database.
-function stoppedDependency(steps: readonly ServiceStep[]): Blocker | undefined {
-  const running = steps.filter(({ present }) => !present?.Stopped);
-  for (const { name, spec } of steps.filter(({ present }) => present?.Stopped)) {
-    const dependant = running.find(
-      ({ dependsOn }) =>
-        isDatabaseSpec(spec) ||
-        dependsOn.some(({ service, condition }) => service === name && condition),
-    );
+// Running services and migrations could not start again without it.
+function stoppedDependency(
+  steps: readonly ServiceStep[],
+  services: readonly ServiceJson[],
+): Blocker | undefined {
+  for (const { Spec } of services.filter(({ Stopped }) => Stopped)) {
+    const isChanged = steps.some(({ name }) => name === Spec.Name);
+    const dependant = steps.find((step) => !step.present?.Stopped && needs(step, Spec, isChanged));
     if (dependant)
       return {
-        blocker: `service ${name} is stopped, and ${dependant.name} would restart without it`,
+        blocker: `service ${Spec.Name} is stopped, and ${dependant.name} would restart without it`,
       };
   }
   return undefined;
+}
+
+function needs({ dependsOn }: ServiceStep, other: ServiceSpecJson, isChanged: boolean): boolean {
+  const dependency = dependsOn.find(({ service }) => service === other.Name);
+  // Few files declare all users of a database, but a shared variable shows them too.
+  if (isDatabaseSpec(other)) return isChanged || dependency !== undefined;
+  return dependency?.condition === "service_completed_successfully"
+    ? isChanged
+    : Boolean(dependency?.condition);
 }
 
 function isNew<T>(request: T, earlier: readonly T[]): boolean {
