@@ -17,7 +17,7 @@ export function withEarlierInputs(
   const { origin, keptServices } = request;
   if (!origin?.inputs || origin.inputs.basedOn || request.isRollback) return request;
   const { earlier: _, ...given } = origin.inputs;
-  // Clients up to 0.6.0 drop the versions of build secrets, which the next newer one needs.
+  // A request without versions of build secrets inherits them, because later builds need them.
   const builds = given.builds ?? (hasSecretVersions(present) && present?.origin?.inputs?.builds);
   const inputs = { ...given, ...(builds && { builds }) };
   const groups: ServiceInputs[] = [];
