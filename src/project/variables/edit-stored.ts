@@ -197,6 +197,8 @@ function unset({ mark, override, files, wasRemoved }: Facts, fromFiles: boolean)
   const removal = { mark: "removed", leaves: "all" } as const;
   if (fromFiles || (wasRemoved && files.size === 0)) return removal;
   if (mark === "set" || mark === "reset") return files.size > 0 ? { mark: "reset" } : {};
+  // Only running services still have the variable. A mark would hide it in an env file that gets it later.
+  if (mark === undefined && override === undefined && files.size === 0) return { leaves: "all" };
   // The value was imported. It is the file's own if they agree, and otherwise it has overridden that.
   const below = [...files].flatMap(([path, value]) => (path === "" ? [] : value));
   const hasOverridden = override !== undefined && below.length > 0 && !below.includes(override);

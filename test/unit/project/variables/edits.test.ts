@@ -25,3 +25,12 @@ table(
     "uncovers another value of the file": [[unset, "A=own"], { mark: "reset", leaves: "values" }],
   },
 );
+
+table(
+  "unsetting a variable that is neither stored nor in a file",
+  (fromFiles: boolean) => editOf({ ...unset, fromFiles }, { Stored: {} }, []).names.get("A"),
+  {
+    "does not hide it in later files": [false, { leaves: "all" }],
+    "hides it there with --from-files": [true, removed],
+  },
+);
