@@ -90,23 +90,28 @@ export function checkRuns(
   }
 }
 
-/** The second part: only a service of `stack` whose container differs gets a new task. `named` may get one in any case. */
+/**
+ * The second part: only a service of `stack` whose container differs gets a new task. `named` may get one in any case.
+ * `envByTask` collects what each task ran with, because a rollback changes a job's spec without running it.
+ */
 export function checkRestarts(
   stack: string,
   before: Seen,
   after: Seen,
   named: string | undefined,
+  envByTask: Map<string, Values>,
 ): void {
   for (const [name, old] of Object.entries(before.services)) {
     const now = after.services[name];
+    if (old.newestTask && !envByTask.has(old.newestTask)) envByTask.set(old.newestTask, old.env);
     if (!name.startsWith(`${stack}_`))
       assert.deepEqual(now, old, `${name} of another stack has changed`);
     if (!now?.newestTask || now.newestTask === old.newestTask || name === `${stack}_${named}`)
       continue;
     assert.ok(name !== `shop_${tool}`, `${name} has run again, although no command named it`);
     assert.notDeepEqual(
-      now.env,
-      old.env,
+      [now.env, now.env],
+      [old.env, envByTask.get(old.newestTask) ?? old.env],
       `${name} has ${name.endsWith(job) ? "run again" : "restarted"} with the same container`,
     );
   }

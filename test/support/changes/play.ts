@@ -3,7 +3,7 @@ import { errorMessage } from "../../../src/base/errors.ts";
 import type { Answer, Ground } from "./ground.ts";
 import { observe, type Seen } from "./observe.ts";
 import { checkForetold, checkRestarts, checkRuns } from "./oracle.ts";
-import { tool } from "./project.ts";
+import { tool, type Values } from "./project.ts";
 import type { Action, Scenario, Step } from "./steps.ts";
 import { type Command, Team } from "./team.ts";
 
@@ -23,6 +23,7 @@ export class Play {
   readonly #ground: Ground;
   readonly #scenario: Scenario;
   readonly #team: Team;
+  readonly #envByTask = new Map<string, Values>();
   #seen: Seen = { services: {}, production: { Stored: {}, Release: 0 }, taggedCode: undefined };
 
   constructor(ground: Ground, scenario: Scenario) {
@@ -98,6 +99,7 @@ export class Play {
       before,
       after,
       action.kind === "tool" ? tool : undefined,
+      this.#envByTask,
     );
     for (const [name, { spec }] of Object.entries(after.services))
       if (name.startsWith("pr7_"))
@@ -121,7 +123,13 @@ export class Play {
     this.#seen = await observe(this.#ground);
     this.events.push("docker");
     checkRuns(this.#scenario.project, this.#team.asked, before, this.#seen, false);
-    checkRestarts("shop", before, this.#seen, change === "force" ? service : undefined);
+    checkRestarts(
+      "shop",
+      before,
+      this.#seen,
+      change === "force" ? service : undefined,
+      this.#envByTask,
+    );
   }
 
   async #changingNothing(command: Command): Promise<Answer> {
