@@ -43,6 +43,8 @@ export interface PathConstraint {
   readonly nodes: readonly Node[] | undefined;
   /** Explains to the user why other nodes are excluded. */
   readonly note: string;
+  /** The host paths that exclude those nodes. */
+  readonly limitingPaths: readonly string[];
   /** The paths whose home is set to the node that the task is assigned to. */
   readonly pinnedPaths: readonly string[];
 }
@@ -59,7 +61,12 @@ interface PathRequest {
   readonly isOverconstrained: boolean;
 }
 
-const unconstrained: PathConstraint = { nodes: undefined, note: "", pinnedPaths: [] };
+const unconstrained: PathConstraint = {
+  nodes: undefined,
+  note: "",
+  limitingPaths: [],
+  pinnedPaths: [],
+};
 
 /** Computes on which nodes a task's host paths allow it to run. */
 export function pathConstraintOf(
@@ -100,7 +107,8 @@ function intersect(
   const isContradictory =
     nodes.length === 0 && restrictive.every((constraint) => constraint.nodes?.length);
   const advice = isContradictory ? ": bring the paths to one node, or run a service for each" : "";
-  return { nodes, note: reasons + advice, pinnedPaths, isContradictory };
+  const limitingPaths = restrictive.flatMap((constraint) => constraint.limitingPaths);
+  return { nodes, note: reasons + advice, limitingPaths, pinnedPaths, isContradictory };
 }
 
 export function constraintExcludesNode(
@@ -131,7 +139,7 @@ function deviceVolumeConstraints(
     const hasDataAsPlainVolume = view.volumesNamed(mount.source).some(({ home }) => home?.copyId);
     if (hasDataAsPlainVolume) return [];
     const note = `${volumeNotePrefix(mount.source)} has its device only on ${nodeListText(nodes)}, until you create it on others too`;
-    return { nodes, note, pinnedPaths: [] };
+    return { ...unconstrained, nodes, note };
   });
 }
 
@@ -330,7 +338,8 @@ function constrainTo(
   nodes: readonly Node[],
   text = `is only on ${nodeListText(nodes)}`,
 ): PathConstraint {
-  return { nodes, note: `${hostPathNotePrefix(path)} ${text}`, pinnedPaths: [] };
+  const note = `${hostPathNotePrefix(path)} ${text}`;
+  return { nodes, note, limitingPaths: [path], pinnedPaths: [] };
 }
 
 /** The task's mount of the path, if the task has ever run. */

@@ -11,7 +11,7 @@ import type { UnplacedRisk } from "../../../../gen/skep/UnplacedRisk.ts";
 import { nodesOf } from "../../../../manager/orchestrator/node-list.ts";
 import { isOnDownNode } from "../../../../manager/orchestrator/task-queries.ts";
 import { policyTextOf } from "../../../../model/autoscale.ts";
-import { hostMountsOf, localDataOf } from "../../../../model/host-paths/host-mounts.ts";
+import { localDataOf } from "../../../../model/host-paths/host-mounts.ts";
 import { pathConstraintOf } from "../../../../model/host-paths/path-constraint.ts";
 import { desiredReplicas, isJob } from "../../../../model/service-mode.ts";
 import { isSingleReplica } from "../../../../model/volumes/sharing.ts";
@@ -118,7 +118,7 @@ function explain(
   if (heldBy === undefined)
     return [explanation, placementRemedy(view, service, fate.successor, outcome.others)];
   if (heldBy === "host-path") {
-    const paths = hostMountsOf(task, [node]).map(({ path }) => path);
+    const paths = pathConstraintOf(view, task).limitingPaths;
     return [
       paths.length > 0 ? `it is held by ${fewNames(paths)} of this host` : explanation,
       `put that on a share that other hosts mount too, or into a volume, and run "skep deploy"`,

@@ -127,8 +127,9 @@ const lastAt = toTimestamp(nowMs - 3 * 3_600_000);
 const ip = "192.0.2.100";
 const floating = { floating: { addresses: [{ ip, nodeId: "a", isSettled: true }] } };
 const standby = (obstacle = "") => ({ description: { floating: { reports: [{ ip, obstacle }] } } });
+const hostsFile = { path: "/etc/hosts", kind: "PATH_LOCAL" } as const;
 const withPath = (kind: "PATH_LOCAL" | "PATH_MISSING") => ({
-  description: { volumes: { hostPaths: { answers: [{ path: "/srv", kind }] } } },
+  description: { volumes: { hostPaths: { answers: [{ path: "/srv", kind }, hostsFile] } } },
 });
 
 const rows: Record<string, [Given, ...RegExp[]]> = {
@@ -188,6 +189,18 @@ const rows: Record<string, [Given, ...RegExp[]]> = {
     },
     /stays down/,
     /held by \/srv/,
+  ],
+  "that path beside one that every host has": [
+    {
+      on: "a",
+      a: withPath("PATH_LOCAL"),
+      b: withPath("PATH_MISSING"),
+      task: {
+        container: { mounts: ["/etc/hosts", "/srv"].map((source) => ({ type: "BIND", source })) },
+      },
+    },
+    /stays down/,
+    /held by \/srv of this host/,
   ],
   "a volume without a repository": [
     database,
