@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import type { Machine } from "../support/machines/machine.ts";
 import { awaitDaemon } from "../support/machines/stock-machines.ts";
 import { dockerCli } from "./hosts.ts";
+import { slowMs } from "./laptop.ts";
 
-const slowMs = 900_000;
 const install = `apt-get update -q
   DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends /media/payload/skep.deb`;
 const lookups = `for i in $(seq 3000); do

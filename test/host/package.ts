@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { awaitDaemon } from "../support/machines/stock-machines.ts";
 import { beginEarly, dockerCli, type Hosts } from "./hosts.ts";
+import { slowMs } from "./laptop.ts";
 
 /** Begins an upgrade of the first host, while earlier checks use the other one. */
 export function checkUnpacking(hosts: () => Hosts): void {
@@ -14,20 +15,22 @@ export function checkUnpacking(hosts: () => Hosts): void {
 
 /** Completes the upgrade of the first host, which restarts its daemon. */
 export function checkUpgrade(hosts: () => Hosts): void {
-  it("keeps open connections and containers over an upgrade of the package", async () => {
+  it("keeps open connections and containers over an upgrade of the package", async function () {
+    this.timeout(slowMs);
     const { debian12, debian13 } = hosts();
     const inspectStart = `${dockerCli} inspect --format '{{.State.StartedAt}}' one`;
     const startedAt = await debian12.run(inspectStart);
     // The other host begins a request before the upgrade and ends it afterwards. Headers keep the web server waiting.
-    const answer = debian13.run(`set -e
+    const slowRequest = `set -e
       exec 3<>/dev/tcp/host1/8081
       printf 'GET / HTTP/1.0\\r\\n' >&3
       touch /tmp/connected
       until [ -e /tmp/upgraded ]; do printf 'A: b\\r\\n' >&3; sleep 2; done
       printf '\\r\\n' >&3
-      cat <&3`);
+      cat <&3`;
+    const answer = debian13.run(slowRequest, slowMs);
     await debian13.run("until [ -e /tmp/connected ]; do sleep 0.2; done");
-    await debian12.run(`dpkg --configure skep && ${awaitDaemon}`, 300_000);
+    await debian12.run(`dpkg --configure skep && ${awaitDaemon}`, slowMs);
     await debian13.run("touch /tmp/upgraded");
     assert.match(await answer, /1\.27\n$/);
     assert.equal(await debian12.run(inspectStart), startedAt);

@@ -99,7 +99,8 @@ rm /etc/machine-id && systemd-machine-id-setup
 systemctl restart systemd-journald
 networkctl reload
 mkdir -p /media/payload
-mount -o ro /dev/vdb /media/payload`);
+echo '/dev/vdb /media/payload ext4 ro,nofail 0 0' >>/etc/fstab
+mount /media/payload`);
   }
 }
 
