@@ -16,7 +16,8 @@ interface Assignment {
  *
  * A reference such as `$A` sees only earlier lines, so the order matters. An assignment from `base` goes before `top`
  * if `top` refers to it. Otherwise it goes after `top`, where its own references see the values of `top`. If the two
- * files refer to each other, their assignments are sorted by their dependencies, and comments are dropped.
+ * files refer to each other, their assignments are sorted by their dependencies, and comments are dropped. Within a
+ * cycle of references, `base` goes first, so `top` always sees its values.
  */
 export function layeredText(base: string, top: string): string {
   const topAssignments = assignmentsIn(top);
@@ -31,7 +32,7 @@ export function layeredText(base: string, top: string): string {
   if (referToEachOther) {
     addDependencies(topAssignments, before);
     addDependencies(before, topAssignments);
-    return textOf(inDependencyOrder([...topAssignments, ...before])) + after;
+    return textOf(inDependencyOrder([...before, ...topAssignments])) + after;
   }
   const separator = after && !top.endsWith("\n") ? "\n" : "";
   return textOf(before) + top + separator + after;
@@ -65,7 +66,8 @@ function namesUsedBy(text: string, definitions: readonly Assignment[]): Set<stri
 }
 
 // A reference depends on the latest earlier assignment in its own file, or else on the last one in the other file.
-// Assigning a variable again must also wait for its previous assignment, and for the lines that use that value.
+// An assignment also stays behind the earlier lines of its file that set or refer to the same variable. Otherwise an
+// earlier `${A:-default}` would see the new value.
 function addDependencies(file: readonly Assignment[], otherFile: readonly Assignment[]): void {
   const latest = new Map(otherFile.map((assignment) => [assignment.name, assignment]));
   const mustPrecedeNext = new Map<string, Assignment[]>();
@@ -75,27 +77,30 @@ function addDependencies(file: readonly Assignment[], otherFile: readonly Assign
     for (const reference of references) {
       const definition = latest.get(reference);
       if (definition !== undefined) dependencies.push(definition);
-      mustPrecedeNext.get(reference)?.push(assignment);
+      const earlierLines = mustPrecedeNext.get(reference) ?? [];
+      earlierLines.push(assignment);
+      mustPrecedeNext.set(reference, earlierLines);
     }
     latest.set(name, assignment);
     mustPrecedeNext.set(name, [assignment]);
   }
 }
 
-// A depth-first topological sort, which ignores a dependency that closes a cycle. It uses its own stack, because a
-// chain of references can be as long as the file.
+// A depth-first topological sort. Assignments that are in a cycle, or depend on one, come last in their given order.
+// It uses its own stack, because a chain of references can be as long as the file.
 function inDependencyOrder(assignments: readonly Assignment[]): Assignment[] {
-  const sorted: Assignment[] = [];
+  const sorted = new Set<Assignment>();
   const visited = new Set<Assignment>();
   const stack = assignments.toReversed().map((assignment) => ({ assignment, isReady: false }));
   for (let entry = stack.pop(); entry !== undefined; entry = stack.pop()) {
     const { assignment, isReady } = entry;
-    if (isReady) sorted.push(assignment);
+    if (isReady && assignment.dependencies.every((dependency) => sorted.has(dependency)))
+      sorted.add(assignment);
     if (visited.has(assignment)) continue;
     visited.add(assignment);
     stack.push({ assignment, isReady: true });
     for (const dependency of assignment.dependencies.toReversed())
       stack.push({ assignment: dependency, isReady: false });
   }
-  return sorted;
+  return [...sorted, ...assignments.filter((assignment) => !sorted.has(assignment))];
 }

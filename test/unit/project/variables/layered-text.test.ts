@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { valuesIn } from "../../../../src/project/variables/env-texts.ts";
+import { envText, valuesIn } from "../../../../src/project/variables/env-texts.ts";
 import { layeredText } from "../../../../src/project/variables/layered-text.ts";
 import { table } from "../../../support/tables.ts";
 
@@ -29,6 +29,18 @@ table(
     "give a line between two assignments the first value": [
       ["A=0\nB=$A\n", "C=$B\nA=1\nD=$A\nA=2\n"],
       { A: "2", B: "2", C: "2", D: "1" },
+    ],
+    "use the default for a variable that the same file sets later": [
+      ["B=$A\n", `C=$B\nD=\${A:-default}\nA=1\n`],
+      { A: "1", B: "1", C: "1", D: "default" },
+    ],
+    "start with the base's line in a cycle": [
+      [`B=\${A:-default}\n`, "C=$B\nA=$B\n"],
+      { A: "default", B: "default", C: "default" },
+    ],
+    "resolve references beside a cycle": [
+      [`B=\${A:-x}\nDIR=d-$P\n`, "A=$B\nBACKUP=$DIR/b\nP=y\n"],
+      { A: "x", B: "x", P: "y", DIR: "d-y", BACKUP: "d-y/b" },
     ],
   },
 );
@@ -67,6 +79,22 @@ describe("merging two env files", () => {
         );
         const top = textOf("top", hasForwardReference ? variables : topOrder);
         assert.deepEqual(valuesIn(layeredText(textOf("base", variables), top)), expected);
+      }),
+      { numRuns: 1000 },
+    );
+  });
+
+  it("reads the top file as if the base's values preceded it, also with cycles and forward references", () => {
+    const name = fc.constantFrom(..."ABCDEF");
+    const line = fc
+      .tuple(name, fc.nat(9), fc.array(name, { maxLength: 2 }))
+      .map(([key, digit, used]) => `${key}=${digit}${used.map((other) => `\${${other}:-x}`)}\n`);
+    const file = fc.array(line, { maxLength: 5 }).map((lines) => lines.join(""));
+    fc.assert(
+      fc.property(file, file, (base, top) => {
+        const merged = valuesIn(layeredText(base, top));
+        const fromBase = [...merged].filter(([key]) => !valuesIn(top).has(key));
+        assert.deepEqual(merged, valuesIn(envText(fromBase) + top));
       }),
       { numRuns: 1000 },
     );
