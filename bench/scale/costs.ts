@@ -5,7 +5,7 @@ import type { Swarm } from "./swarm.ts";
 
 /** Nodes repair their networks at this interval, so steady costs are measured over a multiple of it. */
 export const repairSeconds = 30;
-const calmSecondsMax = 20;
+const settleSecondsMax = 20;
 const roundsMin = 3;
 
 /** A worker's mean CPU time in each of the next seconds. */
@@ -29,9 +29,9 @@ export async function replacementCost(swarm: Swarm, steady: CpuTime): Promise<Cp
     const cpuOf = startCpuTimer(swarm.workers);
     const startMs = performance.now();
     await swarm.scale(swarm.replicas - 1);
-    await untilCalm(swarm, steady);
+    await untilSettled(swarm, steady);
     const after = await swarm.scale(swarm.replicas);
-    await untilCalm(swarm, steady);
+    await untilSettled(swarm, steady);
     const involved = [...without(before, after), ...without(after, before)];
     const others = swarm.workers.filter(
       (daemon) => !involved.some(({ NodeID }) => NodeID === swarm.nodeIds.get(daemon)),
@@ -45,8 +45,8 @@ export async function replacementCost(swarm: Swarm, steady: CpuTime): Promise<Cp
 }
 
 // A node that lags behind would apply two changes for the price of one.
-async function untilCalm(swarm: Swarm, steady: CpuTime): Promise<void> {
-  for (let second = 0; second < calmSecondsMax; second += 1) {
+async function untilSettled(swarm: Swarm, steady: CpuTime): Promise<void> {
+  for (let second = 0; second < settleSecondsMax; second += 1) {
     if (totalMs(await steadyCost(swarm, 1)) < 1.5 * totalMs(steady)) return;
   }
 }

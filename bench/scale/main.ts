@@ -20,7 +20,7 @@ const { values: flags } = parseArgs({
     nodes: { type: "string", default: "5,20,50" },
     "peer-nodes": { type: "string", default: "5,20" },
     only: { type: "string" },
-    patience: { type: "string", default: "1800" },
+    timeout: { type: "string", default: "1800" },
     logs: { type: "string" },
   },
 });
@@ -44,7 +44,7 @@ async function main(): Promise<void> {
   if (!sizes.every((size) => Number.isInteger(size) && size >= 5 && size <= 100)) {
     throw new Error("--nodes takes numbers from 5 to 100, such as 5,20");
   }
-  if (!(Number(flags.patience) > 0)) throw new Error("--patience takes a number of seconds");
+  if (!(Number(flags.timeout) > 0)) throw new Error("--timeout takes a number of seconds");
   if (![undefined, "costs", "changes"].includes(flags.only)) {
     throw new Error("--only takes costs or changes");
   }
@@ -64,7 +64,7 @@ async function main(): Promise<void> {
 async function measure(size: number, version: string, build: string): Promise<Costs | undefined> {
   print(`\n${size} nodes of ${version}\n\n${phaseHead}`);
   network = await createHosts(size + 1);
-  const swarm = new Swarm(network.hosts, Number(flags.patience) * 1000);
+  const swarm = new Swarm(network.hosts, Number(flags.timeout) * 1000);
   let costs: Costs | undefined;
   try {
     await swarm.startDaemons(build);

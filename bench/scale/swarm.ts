@@ -39,19 +39,19 @@ export class Swarm {
   readonly replicas: number;
   readonly nodeIds = new Map<TestDaemon, string>();
   readonly #client: TestHost;
-  readonly #patienceMs: number;
+  readonly #waitTimeoutMs: number;
   /** The manager that gets the commands. */
   #manager: TestDaemon;
 
-  /** Each wait fails after `patienceMs`. */
-  constructor(hosts: readonly TestHost[], patienceMs: number) {
+  /** Each wait fails after `waitTimeoutMs`. */
+  constructor(hosts: readonly TestHost[], waitTimeoutMs: number) {
     this.daemons = hosts.slice(0, -1).map((host) => new TestDaemon(host));
     this.managers = this.daemons.slice(0, managerCount);
     this.workers = this.daemons.slice(managerCount);
     this.replicas = this.daemons.length * tasksPerNode;
     this.#client = must(hosts.at(-1), "the client's host");
     this.#manager = must(this.managers[0], "a manager");
-    this.#patienceMs = patienceMs;
+    this.#waitTimeoutMs = waitTimeoutMs;
   }
 
   async startDaemons(build: string): Promise<void> {
@@ -60,7 +60,7 @@ export class Swarm {
       daemon.build = build;
       countCpuOf(daemon);
       await daemon.start();
-      const { body } = await daemon.api("POST", "/images/load?quiet=1", image, this.#patienceMs);
+      const { body } = await daemon.api("POST", "/images/load?quiet=1", image, this.#waitTimeoutMs);
       const answer = JSON.stringify(body);
       if (!answer.includes("Loaded image")) throw new Error(`cannot load the image: ${answer}`);
     });
@@ -144,7 +144,7 @@ export class Swarm {
   /** Asks the route and the port of these nodes in turn. */
   startRequests(daemons: readonly TestDaemon[]): RequestLoad {
     const [path, urls] = [`/run/netns/${this.#client.name}`, urlsOf(daemons).join(" ")];
-    return startRequestLoad(path, urls, requestsPerSecond, (4 * this.#patienceMs) / 1000, site);
+    return startRequestLoad(path, urls, requestsPerSecond, (4 * this.#waitTimeoutMs) / 1000, site);
   }
 
   copyLogs(folder: string): void {
@@ -178,7 +178,7 @@ export class Swarm {
         return undefined;
       });
     try {
-      return await until(what, this.#patienceMs, attempt, 50 * this.daemons.length);
+      return await until(what, this.#waitTimeoutMs, attempt, 50 * this.daemons.length);
     } catch (error) {
       throw new Error(errorMessage(error) + lastError);
     }

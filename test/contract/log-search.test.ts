@@ -138,10 +138,10 @@ describe("the search of a log", () => {
       onlyCounts: true,
     };
     assert.equal(search.hasWorked(), false);
-    const sifting = search.filterChunk(job);
+    const filtering = search.filterChunk(job);
     assert.deepEqual([search.hasWorked(), search.hasWorked()], [true, true]);
     ending.abort();
-    await assert.rejects(sifting, { code: "CANCELLED" });
+    await assert.rejects(filtering, { code: "CANCELLED" });
   });
 
   it("limits patterns, and the searches that run at once", async () => {

@@ -61,12 +61,12 @@ for (const [version, find] of Object.entries(programs)) {
     });
 
     // The larger pack has the file's data, and the smaller one its folder.
-    const faults: [name: string, damage: () => void, isMended: boolean][] = [
+    const faults: [name: string, damage: () => void, isRepaired: boolean][] = [
       ["a pack that is cut off", () => truncateSync(pack(0), 1000), true],
       ["a changed byte of data", () => changeByte(pack(0)), true],
       ["a changed byte of a folder", () => changeByte(pack(1)), false],
     ];
-    for (const [name, damage, isMended] of faults) {
+    for (const [name, damage, isRepaired] of faults) {
       it(`finds and repairs ${name}`, async () => {
         const { maintenance } = restic;
         damage();
@@ -83,9 +83,9 @@ for (const [version, find] of Object.entries(programs)) {
         );
         assert.deepEqual(await maintenance.findIncomplete(access, [savedId], call), [savedId]);
         const { snapshotId } = await save();
-        if (!isMended) await restic.forget(access, [savedId], call);
+        if (!isRepaired) await restic.forget(access, [savedId], call);
         assert.equal(await maintenance.check(access, "all", call), undefined);
-        const file = await restic.dump(access, isMended ? savedId : snapshotId, "file", call);
+        const file = await restic.dump(access, isRepaired ? savedId : snapshotId, "file", call);
         assert.ok(Buffer.concat(file).equals(data));
       });
     }

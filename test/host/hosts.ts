@@ -11,9 +11,9 @@ export const dockerCli = "docker -H unix:///var/run/skep.sock";
 
 /** Fetches a page from within a machine. It retries for two minutes, because emulated machines apply changes slowly. */
 export function fetchFrom(machine: Machine, url: string): Promise<string> {
-  const patience =
+  const retryFlags =
     "--connect-timeout 5 --retry 60 --retry-delay 2 --retry-max-time 120 --retry-all-errors";
-  return machine.run(`curl -sS ${patience} ${url}`);
+  return machine.run(`curl -sS ${retryFlags} ${url}`);
 }
 
 /** The command that `swarm init` and `swarm join-token` print for other hosts. */

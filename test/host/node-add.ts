@@ -60,7 +60,7 @@ export function checkNodeAdd(hosts: () => Hosts, network: () => MachineNetwork):
     for (const text of [cookie, "HTTP/1", "first.test"]) assert.ok(!capture.includes(text), text);
   });
 
-  // The fast path, the walls and the firewalls of the later checks are about VXLAN on the hosts' own network.
+  // The fast path, the isolation rules and the firewalls of the later checks are about VXLAN on the hosts' own network.
   it("makes another swarm of the same hosts, without encryption", async function () {
     this.timeout(slowMs);
     await onBoth("skep swarm leave --force");

@@ -12,7 +12,7 @@ import { checkFloating } from "./floating.ts";
 import { checkMeasures } from "./host-metrics.ts";
 import type { Hosts } from "./hosts.ts";
 import { checkIpv6 } from "./ipv6.ts";
-import { checkWalls } from "./isolation.ts";
+import { checkIsolation } from "./isolation.ts";
 import { checkNames } from "./names.ts";
 import { checkNeighbours } from "./neighbours.ts";
 import { checkNodeAdd } from "./node-add.ts";
@@ -73,7 +73,7 @@ describe("Skep as it is installed on stock Debian 12 and 13", function () {
     checkSteering(theHosts);
     checkFastPath(theHosts);
     checkNeighbours(() => theHosts().debian12);
-    checkWalls(theHosts);
+    checkIsolation(theHosts);
     checkRouting(theHosts);
     checkEncryption(theHosts);
     checkFirewalls(theHosts);

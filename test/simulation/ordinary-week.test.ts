@@ -92,7 +92,7 @@ async function alertsOf(
   });
   let [records, usedGb] = [new RouteRecords(memory), 20];
   let measuredAt = -step;
-  let sightings: ConditionObservations = new Map();
+  let observations: ConditionObservations = new Map();
   const told: Problem[] = [];
   const changeNode = (change: (node: Node) => Partial<Node>) =>
     store.update((tx) => {
@@ -153,8 +153,8 @@ async function alertsOf(
     for (const act of [serve, measure, reboot]) await act(at);
     const problems = await listProblems(store.view(), clock);
     const moment = { problems, told, afterMs: 1_000 * minute, nowMs: clock.monotonic() };
-    sightings = observe(sightings, moment);
-    told.push(...planMessage(sightings, moment).begun);
+    observations = observe(observations, moment);
+    told.push(...planMessage(observations, moment).begun);
   }
   await host.save();
   return told.map(({ kind }) => kind);

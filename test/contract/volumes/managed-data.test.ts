@@ -24,7 +24,7 @@ import {
 describe("the data of a kept volume", () => {
   let root = "";
   const at = (path: string) => join(root, path);
-  const taker = (isRetry = false) => ({
+  const destination = (isRetry = false) => ({
     isRetry,
     setAside: async (from: string, path: string) =>
       cpSync(from, at(`aside/${path}`), { recursive: true }),
@@ -34,7 +34,7 @@ describe("the data of a kept volume", () => {
     staging: at("staging"),
   });
   const copy = (isRetry = false) =>
-    copyIntoMount(at("_data"), taker(isRetry), () => {}, new AbortController().signal);
+    copyIntoMount(at("_data"), destination(isRetry), () => {}, new AbortController().signal);
   beforeEach(async () => {
     root = mkdtempSync(join(tmpdir(), "skep-kept-"));
     for (const path of ["_data/sub", "new/sub"]) mkdirSync(at(path), { recursive: true });
@@ -62,7 +62,7 @@ describe("the data of a kept volume", () => {
     writeFileSync(at("new/sub/file"), "gi");
     assert.equal(await copy(), true);
     assert.equal(readFileSync(at("new/sub/file"), "utf8"), "given");
-    await markCopied(at("_data"), taker());
+    await markCopied(at("_data"), destination());
     rmSync(at("new/sub/file"));
     assert.equal(await copy(), false);
   });
@@ -87,7 +87,7 @@ describe("the data of a kept volume", () => {
 
   it("replaces its copy from a failed deploy, and sets that aside", async () => {
     await copy();
-    await markCopied(at("_data"), taker());
+    await markCopied(at("_data"), destination());
     writeFileSync(at("new/of-failed"), "x");
     await markCopyOutdated(at("_data"));
     assert.equal(await copy(true), true);

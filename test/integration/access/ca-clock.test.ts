@@ -56,7 +56,7 @@ describe("certificates that are valid for an hour, with changing clocks", () => 
     seed("node", aNode({ id: "w1", role: "WORKER", certificate }));
     const holder = new CurrentIdentity(joined);
     const channels = new ChannelPool({ identity: holder, log });
-    const keeper = new IdentityUpdater({
+    const updater = new IdentityUpdater({
       identity: holder,
       save: async () => {},
       saveNextKey: async () => {},
@@ -69,7 +69,7 @@ describe("certificates that are valid for an hour, with changing clocks", () => 
     });
     const errors: unknown[] = [];
     const renew = () =>
-      keeper.renew().catch((error: unknown) => {
+      updater.renew().catch((error: unknown) => {
         errors.push(error);
         throw error;
       });

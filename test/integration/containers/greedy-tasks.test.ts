@@ -13,9 +13,9 @@ import {
   call,
   createService,
   formSwarm,
-  patienceMs,
   removeService,
   untilTasks,
+  waitTimeoutMs,
 } from "../../support/cluster/troubled-nodes.ts";
 import { until } from "../../support/until.ts";
 
@@ -75,7 +75,7 @@ describe("tasks without limits on a small machine", function () {
     const refusedForks = async (name: string) => {
       const [task] = await untilTasks(daemon, name, 1);
       const logs = `/containers/${task?.Status.ContainerStatus?.ContainerID}/logs?stdout=1&stderr=1`;
-      await until("the end of the forks", patienceMs, async () =>
+      await until("the end of the forks", waitTimeoutMs, async () =>
         /can't fork.*full/s.test(String(await call(daemon, "GET", logs))),
       );
     };
@@ -103,7 +103,7 @@ describe("tasks without limits on a small machine", function () {
     };
     const [task] = await untilTasks(daemon, "leak", 1);
     const id = task?.Status.ContainerStatus?.ContainerID;
-    await until("kills in the task", patienceMs, () => read(`containers/${id}`) >= 10);
+    await until("kills in the task", waitTimeoutMs, () => read(`containers/${id}`) >= 10);
     await removeService(daemon, "leak");
     assert.deepEqual([daemon.pid, read("system")], [pid, 0]);
     const [quiet] = await untilTasks(daemon, "quiet", 1);

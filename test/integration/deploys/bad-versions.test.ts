@@ -96,10 +96,10 @@ describe("versions that run, but may not work", function () {
       },
       1_000,
     );
-  const visit = (url: string, patienceMs: number): void => {
+  const visit = (url: string, waitTimeoutMs: number): void => {
     client
       .begin(url)
-      .setTimeout(patienceMs)
+      .setTimeout(waitTimeoutMs)
       .on("error", () => {})
       .on("response", (answer) => answer.resume())
       .end();

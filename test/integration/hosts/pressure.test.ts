@@ -12,9 +12,9 @@ import {
   createService,
   forceUpdate,
   formSwarm,
-  patienceMs,
   removeService,
   untilTasks,
+  waitTimeoutMs,
 } from "../../support/cluster/troubled-nodes.ts";
 import { until } from "../../support/until.ts";
 
@@ -52,7 +52,7 @@ describe("nodes whose disks fill up", function () {
     const { files, ffree } = statfsSync(diskOf(worker));
     mount(worker, `remount,nr_inodes=${files - ffree}`);
     await forceUpdate(manager, "web");
-    const state = await until("the end of the update", patienceMs, async () => {
+    const state = await until("the end of the update", waitTimeoutMs, async () => {
       const now = (await serviceOf(manager, "web")).UpdateStatus?.State;
       return now !== "updating" && now;
     });
@@ -74,7 +74,7 @@ describe("nodes whose disks fill up", function () {
     const report = JSON.stringify(await getJson(worker, "/system/doctor"));
     assert.match(report, cause);
     assert.doesNotMatch(report, /boot a kernel/);
-    await until("the report at the manager", patienceMs, async () =>
+    await until("the report at the manager", waitTimeoutMs, async () =>
       (await nodesOf(manager)).some(({ Status }) => cause.test(Status.Message ?? "")),
     );
     assert.match(await skep(manager, "node", "ls"), /h2 +Ready \(out of inodes\) +Active/);
@@ -83,7 +83,7 @@ describe("nodes whose disks fill up", function () {
   it("uses the worker again once it has room", async () => {
     mount(worker, "remount,nr_inodes=5000");
     await untilTasks(manager, "agent", 2);
-    await until("the end of the pressure", patienceMs, async () =>
+    await until("the end of the pressure", waitTimeoutMs, async () =>
       (await nodesOf(manager)).every(({ Description }) => Description.Pressure === undefined),
     );
   });
@@ -93,7 +93,7 @@ describe("nodes whose disks fill up", function () {
       for i in $(seq 600); do head -c 65536 /dev/zero >> /data/large; sleep 0.5; done`;
     const mounts = [{ Type: "volume", Target: "/data" }];
     await createService(manager, "culprit", { script, mounts, on: manager });
-    await until("a full disk", patienceMs, () => freeBytes() === 0);
+    await until("a full disk", waitTimeoutMs, () => freeBytes() === 0);
     // This is more than a segment of the log has room for.
     const Data = Buffer.alloc(miB / 4).toString("base64");
     for (let count = 0; count < 10; count += 1) {
@@ -104,13 +104,13 @@ describe("nodes whose disks fill up", function () {
   it("starts again on that disk with all it has committed, and removes the task", async () => {
     await manager.stop("SIGKILL");
     await manager.start();
-    const configs = await until("the configs", patienceMs, () =>
+    const configs = await until("the configs", waitTimeoutMs, () =>
       getJson<unknown[]>(manager, "/configs").catch(() => undefined),
     );
     assert.equal(configs.length, 10);
     execFileSync("sh", ["-c", 'cat /dev/zero > "$0" 2>&1; true', join(diskOf(manager), "rest")]);
     await removeService(manager, "culprit");
-    await until("room on the disk", patienceMs, () => freeBytes() > 100 * miB);
+    await until("room on the disk", waitTimeoutMs, () => freeBytes() > 100 * miB);
     await createService(manager, "after", { on: manager });
     await untilTasks(manager, "after", 1);
   });

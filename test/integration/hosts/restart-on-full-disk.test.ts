@@ -9,9 +9,9 @@ import { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import {
   formSwarm,
-  patienceMs,
   removeService,
   untilTasks,
+  waitTimeoutMs,
 } from "../../support/cluster/troubled-nodes.ts";
 import { until } from "../../support/until.ts";
 
@@ -41,7 +41,7 @@ describe("a restart of the task that has filled the only host's disk", function 
     await skep(daemon, ...create.split(" "), ...flags, "skep-test:latest", "sh", "-c", program);
     await untilTasks(daemon, "filler", 1);
     await skep(daemon, "service", "exec", "filler", "kill", "-USR1", "1");
-    await until("a full disk", patienceMs, () => freeShare() < 0.001);
+    await until("a full disk", waitTimeoutMs, () => freeShare() < 0.001);
   }
 
   before(async () => {
@@ -59,7 +59,7 @@ describe("a restart of the task that has filled the only host's disk", function 
     it(`frees it: ${name}`, async () => {
       await fill(script, flags);
       await skep(daemon, "service", "restart", "filler");
-      await until("the room", patienceMs, () => freeShare() > 0.4);
+      await until("the room", waitTimeoutMs, () => freeShare() > 0.4);
       await skep(daemon, "service", "exec", "filler", "touch", "/new");
     });
   }
@@ -72,14 +72,14 @@ describe("a restart of the task that has filled the only host's disk", function 
     const holder = daemon.host.spawn("unshare", ["--mount", "sh", "-c", script]);
     await once(must(holder.stdout, "its output"), "data");
     await skep(daemon, "service", "restart", "--detach", "filler");
-    await until("the room", patienceMs, () => freeShare() > 0.4).finally(() => holder.kill());
+    await until("the room", waitTimeoutMs, () => freeShare() > 0.4).finally(() => holder.kill());
   });
 
   it("frees it of a deleted file that is still open, which system df counts", async () => {
     await fill("exec 3>/junk; rm /junk; cat /dev/zero >&3", []);
     assert.match(await skep(daemon, "system", "df", "--verbose"), /filler\S+ +1\d\dMB/);
     await skep(daemon, "service", "restart", "filler");
-    await until("the room", patienceMs, () => freeShare() > 0.4);
+    await until("the room", waitTimeoutMs, () => freeShare() > 0.4);
   });
 
   it("is not made for a job that ends well on the full disk", async () => {

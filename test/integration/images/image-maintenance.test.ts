@@ -9,7 +9,7 @@ import { must } from "../../../src/base/assert.ts";
 import { getJson, serviceOf, skep, tasksOf } from "../../support/cluster/test-cluster.ts";
 import { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
-import { call, formSwarm, patienceMs } from "../../support/cluster/troubled-nodes.ts";
+import { call, formSwarm, waitTimeoutMs } from "../../support/cluster/troubled-nodes.ts";
 import { limitRate } from "../../support/images/image-hosts.ts";
 import { buildSmallImage, buildTestImage } from "../../support/images/test-image.ts";
 import { until } from "../../support/until.ts";
@@ -35,7 +35,7 @@ describe("the images of a service that is deployed again and again", function ()
       .sort((a, b) => (a < b ? -1 : Number(a > b)))
       .join();
   const untilVersions = (daemon: TestDaemon, want: string) =>
-    until(`the versions ${want}`, patienceMs, async () => (await versionsOn(daemon)) === want);
+    until(`the versions ${want}`, waitTimeoutMs, async () => (await versionsOn(daemon)) === want);
   const runningVersions = async () =>
     (await tasksOf(manager, "app"))
       .filter(({ Status }) => Status.State === "running")
@@ -45,7 +45,7 @@ describe("the images of a service that is deployed again and again", function ()
   const untilRunning = (want: string) =>
     until(
       `tasks of the versions ${want}`,
-      patienceMs,
+      waitTimeoutMs,
       async () => (await runningVersions()) === want,
     );
 
@@ -100,7 +100,7 @@ describe("the images of a service that is deployed again and again", function ()
     await limitRate(manager.host, 3);
     await call(manager, "POST", "/services/create", spec);
     const note = /ulling [\d.]+[kM]B\/4(\.\d+)?MB, \d+s left/;
-    await until("the note", patienceMs, async () =>
+    await until("the note", waitTimeoutMs, async () =>
       (await tasksOf(manager, "app")).some(({ Status }) => note.test(Status.Err ?? "")),
     );
     const waiting = skep(manager, "service", "update", "--update-monitor=100ms", "app");

@@ -10,8 +10,8 @@ import {
   call,
   createService,
   formSwarm,
-  patienceMs,
   untilTasks,
+  waitTimeoutMs,
 } from "../../support/cluster/troubled-nodes.ts";
 import { until } from "../../support/until.ts";
 
@@ -35,7 +35,11 @@ describe("a machine with a copy of a node's data root", function () {
   }
 
   async function assertRefused(original: TestDaemon): Promise<void> {
-    const reason = await until("a refusal", patienceMs, async () => (await swarmInfo(copy)).Error);
+    const reason = await until(
+      "a refusal",
+      waitTimeoutMs,
+      async () => (await swarmInfo(copy)).Error,
+    );
     assert.ok(
       reason.includes(`already running at ${original.host.ip}, and this machine has a copy`),
       reason,
@@ -63,7 +67,7 @@ describe("a machine with a copy of a node's data root", function () {
     await assertRefused(manager);
     await call(copy, "POST", "/swarm/leave?force=1");
     await copy.stop();
-    await until("two ready nodes", patienceMs, async () => {
+    await until("two ready nodes", waitTimeoutMs, async () => {
       const nodes = await nodesOf(manager);
       return nodes.filter(({ Status }) => Status.State === "ready").length === 2;
     });
@@ -85,7 +89,7 @@ describe("a machine with a copy of a node's data root", function () {
     await copy.stop();
     await worker.host.die();
     await copy.start();
-    await until("a task on the copy", patienceMs, async () => (await containersOf(copy)) === 1);
+    await until("a task on the copy", waitTimeoutMs, async () => (await containersOf(copy)) === 1);
     assert.deepEqual([await nodeIdOf(copy), (await swarmInfo(copy)).Error], [nodeId, ""]);
   });
 
@@ -94,10 +98,14 @@ describe("a machine with a copy of a node's data root", function () {
     await successor.host.boot();
     await cutOff.host.partition();
     await successor.start();
-    await until("a second task", patienceMs, async () => (await containersOf(successor)) === 1);
+    await until("a second task", waitTimeoutMs, async () => (await containersOf(successor)) === 1);
     assert.equal(await containersOf(cutOff), 1);
     await cutOff.host.heal();
-    await until("the first one's end", patienceMs, async () => (await containersOf(cutOff)) === 0);
+    await until(
+      "the first one's end",
+      waitTimeoutMs,
+      async () => (await containersOf(cutOff)) === 0,
+    );
     assert.match((await swarmInfo(cutOff)).Error, /already running at .* so it runs no tasks/);
     assert.notDeepEqual(await getJson<unknown[]>(cutOff, "/containers/json?all=1"), []);
     assert.deepEqual([await containersOf(successor), (await swarmInfo(successor)).Error], [1, ""]);

@@ -11,9 +11,9 @@ import {
   containerRequest,
   createService,
   formSwarm,
-  patienceMs,
   removeService,
   untilTasks,
+  waitTimeoutMs,
 } from "../../support/cluster/troubled-nodes.ts";
 import { packTar } from "../../support/images/test-image.ts";
 import { until } from "../../support/until.ts";
@@ -78,9 +78,9 @@ describe("a sole manager with paths on a file server", function () {
     await createService(daemon, "fresh", { mounts: [volume("unused", "/data")] });
     const request = containerRequest({ Mounts: [bind()] });
     blocked = [
-      daemon.api("GET", archive("/share/file"), undefined, patienceMs),
-      daemon.api("PUT", archive("/share"), await packTar([{ name: "late" }]), patienceMs),
-      daemon.api("POST", "/containers/create", request, patienceMs),
+      daemon.api("GET", archive("/share/file"), undefined, waitTimeoutMs),
+      daemon.api("PUT", archive("/share"), await packTar([{ name: "late" }]), waitTimeoutMs),
+      daemon.api("POST", "/containers/create", request, waitTimeoutMs),
     ];
     await untilTasks(daemon, "binds", 5, isWaiting);
     await untilTasks(daemon, "mounted", 1, isWaiting);
@@ -110,7 +110,7 @@ describe("a sole manager with paths on a file server", function () {
     await untilTasks(daemon, "late", 1, isWaiting);
     await daemon.stop();
     await daemon.start();
-    await until("a leader", patienceMs, () => tasksOf(daemon, "late").catch(() => undefined));
+    await until("a leader", waitTimeoutMs, () => tasksOf(daemon, "late").catch(() => undefined));
     const names = ["late", "early", "binds", "mounted", "fresh"];
     await Promise.all(names.map((name) => removeService(daemon, name)));
     assert.doesNotMatch(share.mounts(), /\/_data /);

@@ -11,10 +11,10 @@ import { connectFrom } from "../../support/networks/connect-from.ts";
 import { type End, udp } from "../../support/networks/isolation/frames.ts";
 import { byGateway } from "../../support/networks/isolation/stack-paths.ts";
 import {
+  type IsolationHost,
   type Link,
   linksOf,
   type Path,
-  type WallHost,
   wrongPaths,
 } from "../../support/networks/isolation/try-paths.ts";
 import { TwoStacks, taskOn } from "../../support/networks/isolation/two-stacks.ts";
@@ -24,12 +24,12 @@ const image = { tag: "idle:1", cmd: ["/bin/sleep", "3600"] };
 const vxlanPort = 7789;
 const timeoutMs = 20_000;
 
-describe("the walls between stacks", function () {
+describe("the isolation rules between stacks", function () {
   this.timeout(120_000);
   let cluster: TestCluster;
   /** The manager has the fast path, and the worker has none. */
   let daemons: [TestDaemon, TestDaemon];
-  let hosts: [WallHost, WallHost];
+  let hosts: [IsolationHost, IsolationHost];
   let stacks: TwoStacks;
   /** Filled by the case of routers, and tried again after the restart. */
   let routers: () => Promise<string[]>;
@@ -39,7 +39,7 @@ describe("the walls between stacks", function () {
     const manager = must(cluster.spares[0], "the manager");
     const worker = new TestDaemon(await cluster.network.addHost(), "skepd", ["--fast-path=false"]);
     daemons = [manager, worker];
-    hosts = [wallHost(manager), wallHost(worker)];
+    hosts = [isolationHost(manager), isolationHost(worker)];
     await worker.start();
     await docker(worker, "load", "-i", join(manager.host.stateDir, "image0.tar"));
     const init = `swarm init --data-path-port ${vxlanPort} --dispatcher-heartbeat 60s`;
@@ -53,7 +53,7 @@ describe("the walls between stacks", function () {
     await cluster?.destroy();
   });
 
-  it("close every path from one stack to the other", () => stacks.assertWalls());
+  it("close every path from one stack to the other", () => stacks.assertIsolated());
 
   it("close the VXLAN port at all addresses of the nodes, but not at other hosts", async () => {
     const outside = await cluster.network.addHost();
@@ -136,7 +136,7 @@ describe("the walls between stacks", function () {
   it("rise around running containers that have none, and keep their connections", async () => {
     const [red, blue] = [must(stacks.red[0], "a task"), must(stacks.blue[1], "a task")];
     await Promise.all(daemons.map((daemon) => daemon.stop()));
-    for (const host of hosts) await host.run(removeWalls(host));
+    for (const host of hosts) await host.run(removeIsolation(host));
     const server = createServer((socket) => socket.on("error", () => {}).pipe(socket));
     server.listen({ fd: bindInNamespace(blue.namespace, "tcp", "0.0.0.0", 7002) });
     const sockets = [blue.ingress, blue.shared].map(({ ip }) =>
@@ -159,7 +159,7 @@ describe("the walls between stacks", function () {
         timeoutMs,
         async () => (await routers()).length === 0,
       );
-      await stacks.assertWalls();
+      await stacks.assertIsolated();
       await echo();
     } finally {
       for (const socket of sockets) socket.destroy();
@@ -201,8 +201,8 @@ function datagram(
   return { name, isOpen, from: link, send: (marker) => udp(from, to, port, marker) };
 }
 
-/** A script that leaves the kernel as a version without walls would. */
-function removeWalls({ execRoot }: WallHost): string {
+/** A script that leaves the kernel as a version without isolation rules would. */
+function removeIsolation({ execRoot }: IsolationHost): string {
   const inside = readdirSync(join(execRoot, "netns")).map((name) => {
     const enter = `nsenter --net=${execRoot}/netns/${name}`;
     return name.startsWith("net-")
@@ -214,7 +214,7 @@ function removeWalls({ execRoot }: WallHost): string {
     ${inside.join("\n")}`;
 }
 
-function wallHost({ host, socket }: TestDaemon): WallHost {
+function isolationHost({ host, socket }: TestDaemon): IsolationHost {
   const run = (script: string) => host.exec(["bash", "-c", script]);
   return {
     name: host.name.slice(-2),

@@ -131,7 +131,7 @@ describe("volumes that meet a fault", function () {
     site = await FaultCluster.create();
     await site.start();
   });
-  afterEach(() => site.mend());
+  afterEach(() => site.repair());
   after(() => site?.cluster.destroy());
 
   async function assertMoveEnds({ source, target }: Held, outcome: RegExp): Promise<void> {

@@ -57,7 +57,7 @@ export class FaultCluster {
     this.#writeBallast((await this.db.ends()).source);
   }
 
-  /** Kills the leader, which stays dead until `mend`. */
+  /** Kills the leader, which stays dead until `repair`. */
   async killLeader(): Promise<void> {
     this.#killed = this.#leader;
     this.db.manager = this.cluster.otherManager(this.#leader);
@@ -65,7 +65,7 @@ export class FaultCluster {
   }
 
   /** Brings the leader back, and empties the disks that were filled. */
-  async mend(): Promise<void> {
+  async repair(): Promise<void> {
     for (const disk of [this.repositoryDisk, ...this.cluster.workers.map(volumesOf)]) unfill(disk);
     await this.#killed?.start();
     this.#killed = undefined;

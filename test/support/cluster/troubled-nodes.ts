@@ -8,7 +8,7 @@ import type { TestDaemon } from "./test-daemon.ts";
 // For tests that prepare each host in their own way before its daemon starts. They use the API alone.
 
 const image = "skep-test:latest";
-export const patienceMs = 60_000;
+export const waitTimeoutMs = 60_000;
 
 /** Makes a call that must succeed, and resolves with its body. */
 export async function call(
@@ -17,7 +17,7 @@ export async function call(
   path: string,
   body?: unknown,
 ): Promise<unknown> {
-  const answer = await daemon.api(method, path, body, patienceMs);
+  const answer = await daemon.api(method, path, body, waitTimeoutMs);
   assert.ok(answer.status < 300, `${method} ${path}: ${JSON.stringify(answer.body)}`);
   return answer.body;
 }
@@ -81,7 +81,7 @@ export async function untilTasks(
   matches = ({ Status }: TaskJson): boolean => Status.State === "running",
 ): Promise<TaskJson[]> {
   let tasks: TaskJson[] = [];
-  return await until(`${count} such tasks of ${name}`, patienceMs, async () => {
+  return await until(`${count} such tasks of ${name}`, waitTimeoutMs, async () => {
     tasks = await tasksOf(manager, name).catch(() => []);
     return tasks.filter(matches).length >= count && tasks.filter(matches);
   }).catch((error: unknown) => assert.fail(`${String(error)}; tasks: ${describeTasks(tasks)}`));
@@ -91,7 +91,7 @@ export async function untilTasks(
 export async function removeService(manager: TestDaemon, name: string): Promise<void> {
   const { ID } = await serviceOf(manager, name);
   await call(manager, "DELETE", `/services/${name}`);
-  await until(`the end of the tasks of ${name}`, patienceMs, async () =>
+  await until(`the end of the tasks of ${name}`, waitTimeoutMs, async () =>
     (await getJson<TaskJson[]>(manager, "/tasks")).every(({ ServiceID }) => ServiceID !== ID),
   );
 }

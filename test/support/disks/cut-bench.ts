@@ -5,7 +5,7 @@ import { must } from "../../../src/base/assert.ts";
 import { runCommand } from "../../../src/base/command.ts";
 import { getJson } from "../cluster/test-cluster.ts";
 import { binaries, type TestDaemon } from "../cluster/test-daemon.ts";
-import { call, containerRequest, patienceMs } from "../cluster/troubled-nodes.ts";
+import { call, containerRequest, waitTimeoutMs } from "../cluster/troubled-nodes.ts";
 import { buildTestImage } from "../images/test-image.ts";
 import { until } from "../until.ts";
 import type { TestDisk } from "./test-disk.ts";
@@ -99,7 +99,7 @@ export class CutBench {
   /** Waits until the daemon is in no swarm, or serves its swarm. Returns whether it is in one. */
   async isMember(daemon = this.daemon): Promise<boolean> {
     type Info = { Swarm: { LocalNodeState: string; ControlAvailable: boolean; Error: string } };
-    const state = await until("a settled membership", patienceMs, async () => {
+    const state = await until("a settled membership", waitTimeoutMs, async () => {
       const { Swarm } = await getJson<Info>(daemon, "/info");
       assert.notEqual(Swarm.LocalNodeState, "error", Swarm.Error);
       if (Swarm.ControlAvailable && (await daemon.api("GET", "/nodes")).status !== 200)

@@ -5,8 +5,8 @@ import { dirname, join } from "node:path";
 import {
   containerRequest,
   createService,
-  patienceMs,
   untilTasks,
+  waitTimeoutMs,
 } from "../cluster/troubled-nodes.ts";
 import { buildSmallImage, packTar } from "../images/test-image.ts";
 import { until } from "../until.ts";
@@ -139,7 +139,7 @@ export const writingCommands: Readonly<Record<string, Prepare>> = {
         if (!(await bench.has(`/services/${name}_app`))) return false;
         const id = await until(
           "the project's container",
-          patienceMs,
+          waitTimeoutMs,
           async () =>
             /"Id":"(\w+)/.exec(
               await bench.text(`/containers/json?filters={"name":["${name}_app"]}`),
@@ -166,7 +166,7 @@ export const writingCommands: Readonly<Record<string, Prepare>> = {
         // The source may just have been set aside for a copy that is about to take its place.
         await until(
           "one whole copy",
-          patienceMs,
+          waitTimeoutMs,
           async () =>
             (bench.volumeFile(name, "file") ?? (await readFile(source, "utf8").catch(() => ""))) ===
             contentOf(name),
@@ -199,7 +199,7 @@ export const writingCommands: Readonly<Record<string, Prepare>> = {
       run: () => bench.skep(`volume restore ${name}`),
       holds: async () =>
         isNew(
-          await until("the volume", patienceMs, () => bench.volumeFile(name, "file")),
+          await until("the volume", waitTimeoutMs, () => bench.volumeFile(name, "file")),
           "before",
           name,
         ),

@@ -39,7 +39,7 @@ interface Given {
   readonly isRemoved?: boolean;
 }
 
-function keeperOf({ clock, identity = ca.identity("m1", "manager"), role, isRemoved }: Given) {
+function updaterOf({ clock, identity = ca.identity("m1", "manager"), role, isRemoved }: Given) {
   const holder = new CurrentIdentity(identity);
   const saved: TlsIdentity[] = [];
   const { store, seed } = createMemoryStore(clock);
@@ -113,7 +113,7 @@ describe("an expired certificate that no other manager renews", () => {
   for (const { name, given, atMs, want } of cases) {
     it(`${want ? "is renewed by" : "is kept by"} ${name}`, async () => {
       const clock = new FakeClock(nowMs + atMs);
-      const { updater, holder, saved } = keeperOf({ ...given, clock });
+      const { updater, holder, saved } = updaterOf({ ...given, clock });
       const before = holder.current();
       if (!want) {
         await assert.rejects(updater.renew());
@@ -137,7 +137,7 @@ describe("an expired certificate that no other manager renews", () => {
       }
     }
     const clock = new JumpingClock(nowMs);
-    const { updater, holder } = keeperOf({ role: "MANAGER", clock });
+    const { updater, holder } = updaterOf({ role: "MANAGER", clock });
     await updater.renew();
     assert.ok(Date.parse(new X509Certificate(holder.current().certificatePem).validFrom) > nowMs);
     offsetMs = 0;
@@ -192,7 +192,7 @@ describe("a new certificate that was issued but never used", () => {
       });
       let isFirst = true;
       let nodesMs = clockMs;
-      const keeperOver = (holder: CurrentIdentity) =>
+      const updaterOver = (holder: CurrentIdentity) =>
         new IdentityUpdater({
           identity: holder,
           save: async (changed) => {
@@ -227,7 +227,7 @@ describe("a new certificate that was issued but never used", () => {
           log: silentLogger,
         });
       let holder = new CurrentIdentity(given);
-      let updater = keeperOver(holder);
+      let updater = updaterOver(holder);
       await assert.rejects(updater.renew(), want);
       assert.equal(holder.current(), given);
       isFirst = false;
@@ -235,7 +235,7 @@ describe("a new certificate that was issued but never used", () => {
       if (restarts) {
         holder = new CurrentIdentity(must(await file.load(), "the identity of before"));
         assert.deepEqual(holder.current(), given);
-        updater = keeperOver(holder);
+        updater = updaterOver(holder);
       }
       await updater.renew();
       assert.deepEqual(await file.load(), holder.current());
@@ -252,7 +252,7 @@ describe("the root certificates that a node trusts", () => {
   const both = ca.root.certificatePem + next.certificatePem;
 
   it("are those that managers send, and are stored", async () => {
-    const { updater, holder, saved } = keeperOf({ clock });
+    const { updater, holder, saved } = updaterOf({ clock });
     await updater.updateTrustedRoots(both);
     await updater.updateTrustedRoots(`\n${both.replaceAll("\n", "\r\n")}${ca.root.certificatePem}`);
     assert.equal(holder.current().rootCaPem, both);
@@ -262,7 +262,7 @@ describe("the root certificates that a node trusts", () => {
   });
 
   it("are kept when the new ones are empty or do not cover the node's certificate", async () => {
-    const { updater, holder, saved } = keeperOf({ clock });
+    const { updater, holder, saved } = updaterOf({ clock });
     await updater.updateTrustedRoots(next.certificatePem);
     await updater.updateTrustedRoots("");
     assert.equal(holder.current().rootCaPem, ca.root.certificatePem);
@@ -273,7 +273,7 @@ describe("the root certificates that a node trusts", () => {
     const own = new CaFixture(nowMs, next).identity("m1", "manager");
     const cross = crossSign(next.certificatePem, ca.root, nowMs);
     const identity = { ...own, certificatePem: own.certificatePem + cross, rootCaPem: both };
-    const { updater, holder } = keeperOf({ clock, identity });
+    const { updater, holder } = updaterOf({ clock, identity });
     await updater.updateTrustedRoots(ca.root.certificatePem); // the rotation is reverted
     assert.equal(holder.current().rootCaPem, ca.root.certificatePem);
   });

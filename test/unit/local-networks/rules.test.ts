@@ -93,15 +93,15 @@ describe("links of local networks", () => {
   const network = aLocalNetwork({ options: { "com.docker.network.driver.mtu": "1400" } });
 
   it("creates a bridge with the gateway's address, or updates it", () => {
-    const mended = [
+    const repaired = [
       "addr replace 172.20.0.1/16 dev br-app",
       "link set br-app address 02:42:ac:14:00:01 mtu 1400 up",
       "link set br-app type bridge group_fwd_mask 0x4000",
     ];
-    assert.deepEqual(planBridge(network, true), mended);
+    assert.deepEqual(planBridge(network, true), repaired);
     assert.deepEqual(planBridge(network, false), [
       "link add br-app address 02:42:ac:14:00:01 type bridge mcast_snooping 0",
-      ...mended,
+      ...repaired,
     ]);
   });
   it("connects a sandbox to the bridge", () => {

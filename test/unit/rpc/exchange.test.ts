@@ -13,7 +13,7 @@ import { fixedIdentity } from "../../support/fakes/fixed-identity.ts";
 describe("an exchange of requests and responses", () => {
   const log = silentLogger;
   const method = "StreamTaskStatus";
-  const patienceMs = 60_000;
+  const waitTimeoutMs = 60_000;
   /** The requests of each stream. */
   const streams: string[][] = [];
   let server: RpcServer;
@@ -24,7 +24,7 @@ describe("an exchange of requests and responses", () => {
     streams.length = 0;
     const stop = new AbortController();
     const exchange = pool.exchange(address, "Dispatcher", method, stop.signal);
-    const ask = (sessionId: string, timeoutMs = patienceMs) =>
+    const ask = (sessionId: string, timeoutMs = waitTimeoutMs) =>
       exchange.ask({ sessionId }, timeoutMs);
     return { ask, stop };
   }
@@ -57,8 +57,8 @@ describe("an exchange of requests and responses", () => {
   });
 
   for (const { request, timeoutMs, code } of [
-    { request: "refuse", timeoutMs: patienceMs, code: "RESOURCE_EXHAUSTED" },
-    { request: "end", timeoutMs: patienceMs, code: "UNAVAILABLE" },
+    { request: "refuse", timeoutMs: waitTimeoutMs, code: "RESOURCE_EXHAUSTED" },
+    { request: "end", timeoutMs: waitTimeoutMs, code: "UNAVAILABLE" },
     { request: "ignore", timeoutMs: 1, code: "DEADLINE_EXCEEDED" },
   ]) {
     it(`uses one stream, and a new one after ${code}`, async () => {

@@ -60,7 +60,7 @@ const [db, split, everywhere] = [
   aMounter("db", ["data"], apart),
   aMounter("agent", ["data"], { spec: { global: {} } }),
 ];
-const [keeper, stateless] = [
+const [stateful, stateless] = [
   aMounter("shop_db", [""], composed),
   aMounter("shop_db", [], composed),
 ];
@@ -75,10 +75,13 @@ table("a task with volumes", anchored, {
     free(),
   ],
   "waits to be given its anonymous volume": [
-    [keeper, { node: [aHolderOf([anonymous])], task: [nextOf([keeper])] }],
+    [stateful, { node: [aHolderOf([anonymous])], task: [nextOf([stateful])] }],
     brief,
   ],
-  "prefers the node that may have written one": [[keeper, after(keeper, stopped)], free("node1")],
+  "prefers the node that may have written one": [
+    [stateful, after(stateful, stopped)],
+    free("node1"),
+  ],
   "prefers none if it keeps no path": [[stateless, after(stateless, stopped)], free()],
   "says why two homes stay apart": [
     [
@@ -232,7 +235,9 @@ table(
   },
 );
 
-const taker = aMounter("new", ["/srv"], { service: { handover: { awaitedServiceIds: ["db"] } } });
+const newWriter = aMounter("new", ["/srv"], {
+  service: { handover: { awaitedServiceIds: ["db"] } },
+});
 const isDead = /in use by service db on node host1, which is down/;
 
 table(
@@ -240,12 +245,12 @@ table(
   ([given, task]: [State, TaskInput?]) =>
     handoverWaitOf(
       stateWith({
-        service: [taker],
+        service: [newWriter],
         node: [aHost(1, {}, down)],
         ...after(binder, stopping),
         ...given,
       }),
-      aTaskOf(taker, { ...pending, ...task }),
+      aTaskOf(newWriter, { ...pending, ...task }),
     ),
   {
     "waits for a writer on a node that is down": [[{}], isDead],
@@ -262,23 +267,23 @@ table(
     "waits as a replica that has claimed a node": [[{}, { nodeId: "node2" }], isDead],
     "waits for no writer that has ended": [[after(binder, stopped)], undefined],
     "waits for no unassigned task": [[after(binder, { status: { state: "PENDING" } })], undefined],
-    "waits for no service that keeps the folder": [[{ service: [taker, binder] }], undefined],
+    "waits for no service that keeps the folder": [[{ service: [newWriter, binder] }], undefined],
     "waits for one that is being removed": [
-      [{ service: [taker, { ...binder, pendingDelete: true }] }],
+      [{ service: [newWriter, { ...binder, pendingDelete: true }] }],
       isDead,
     ],
     "waits for one that has yielded it": [
-      [{ service: [taker, { ...binder, handover: { yielded: ["/srv"] } }] }],
+      [{ service: [newWriter, { ...binder, handover: { yielded: ["/srv"] } }] }],
       isDead,
     ],
     "is not held back over another folder": [
-      [{ service: [{ ...taker, handover: { yielded: ["/log"], heldBackBy: "db" } }] }],
+      [{ service: [{ ...newWriter, handover: { yielded: ["/log"], heldBackBy: "db" } }] }],
       undefined,
     ],
     "waits for no removed node": [[{ node: [] }], undefined],
     "waits for no writer of other data": [[after(db, stopping)], undefined],
     "names the service that holds it back": [
-      [{ service: [{ ...taker, handover: { yielded: ["/srv"], heldBackBy: "db" } }] }],
+      [{ service: [{ ...newWriter, handover: { yielded: ["/srv"], heldBackBy: "db" } }] }],
       /written by service db, which is not in the files/,
     ],
   },

@@ -7,7 +7,7 @@ import { advertisement, arp, type End, sendDatagram, syn, tagged, udp, vxlan } f
 import type { Link, Path, Place } from "./try-paths.ts";
 
 /** A task with its links. */
-export interface WallTask extends Place {
+export interface IsolatedTask extends Place {
   readonly id: string;
   readonly ingress: Link;
   readonly shared: Link;
@@ -23,7 +23,7 @@ const unpublished = 7001;
 const stranger = { mac: "02:42:0a:62:00:fa", ip: "10.98.0.250", ip6: "fe80::250" } as const;
 
 /** A command that gives a task a neighbour. Advertisements only change entries that exist. */
-export function staleNeighbour({ namespace, shared }: WallTask): string {
+export function staleNeighbour({ namespace, shared }: IsolatedTask): string {
   return `nsenter --net=${namespace} ip neigh replace ${stranger.ip6} lladdr ${stranger.mac} dev ${shared.name} nud stale`;
 }
 
@@ -40,8 +40,8 @@ export function linkLocal({ mac }: End): End {
 
 /** The paths from a task of red to one of blue. `vni` is that of blue's internal network. */
 export function pathsBetween(
-  red: WallTask,
-  blue: WallTask,
+  red: IsolatedTask,
+  blue: IsolatedTask,
   { vni, vxlanPort }: { readonly vni: number; readonly vxlanPort: number },
 ): Path[] {
   const paths: Path[] = [];

@@ -4,7 +4,7 @@ import { until } from "../../until.ts";
 import { type End, sendFrames } from "./frames.ts";
 
 /** A test host or an emulated machine with a daemon. */
-export interface WallHost {
+export interface IsolationHost {
   readonly name: string;
   readonly ip: string;
   readonly socket: string;
@@ -15,7 +15,7 @@ export interface WallHost {
 
 /** A network namespace. */
 export interface Place {
-  readonly host: WallHost;
+  readonly host: IsolationHost;
   readonly namespace: string;
 }
 
@@ -33,7 +33,7 @@ export interface Path {
   readonly name: string;
   readonly isOpen: boolean;
   /** A link and what it sends, or a host and its command. The packet's payload begins with the four bytes of `marker`. */
-  readonly from: Link | WallHost;
+  readonly from: Link | IsolationHost;
   readonly send: (marker: string) => string;
   /** For a path that changes the receiver's neighbours or a bridge's entries: the text that then appears in them. */
   readonly leaves?: string;
@@ -90,7 +90,7 @@ export async function wrongPaths(
   return wrong.map(({ name, isOpen }) => `${isOpen ? "closed" : "open"}: ${name}`);
 }
 
-type Command = readonly [WallHost, string];
+type Command = readonly [IsolationHost, string];
 
 function commandsFor(paths: readonly (Path & { readonly marker: string })[]): Command[] {
   const ofHosts: Command[] = [];

@@ -3,12 +3,18 @@ import type { ContainerSummaryJson } from "../../../../src/api/wire/container.ts
 import type { NetworkJson } from "../../../../src/api/wire/network.ts";
 import { must } from "../../../../src/base/assert.ts";
 import { until } from "../../until.ts";
-import { bound, pathsBetween, published, staleNeighbour, type WallTask } from "./stack-paths.ts";
-import { linksOf, type Place, type WallHost, wrongPaths } from "./try-paths.ts";
+import {
+  bound,
+  type IsolatedTask,
+  pathsBetween,
+  published,
+  staleNeighbour,
+} from "./stack-paths.ts";
+import { type IsolationHost, linksOf, type Place, wrongPaths } from "./try-paths.ts";
 
 export interface TwoStacksOptions {
   /** The first is a manager. */
-  readonly hosts: readonly [WallHost, WallHost];
+  readonly hosts: readonly [IsolationHost, IsolationHost];
   /** An image of busybox that both hosts have. */
   readonly image: string;
   readonly vxlanPort: number;
@@ -22,11 +28,11 @@ export interface TwoStacksOptions {
  * and only blue is on the internal network "blue_inner".
  */
 export class TwoStacks {
-  readonly red: readonly WallTask[];
-  readonly blue: readonly WallTask[];
+  readonly red: readonly IsolatedTask[];
+  readonly blue: readonly IsolatedTask[];
   readonly #options: TwoStacksOptions;
 
-  private constructor(options: TwoStacksOptions, red: WallTask[], blue: WallTask[]) {
+  private constructor(options: TwoStacksOptions, red: IsolatedTask[], blue: IsolatedTask[]) {
     this.#options = options;
     this.red = red;
     this.blue = blue;
@@ -67,7 +73,7 @@ export class TwoStacks {
   }
 
   /** Tries from red to blue, on one host and between both, what docs/reference/security.md calls closed, and some open paths. */
-  async assertWalls(): Promise<void> {
+  async assertIsolated(): Promise<void> {
     const { hosts, vxlanPort, timeoutMs } = this.#options;
     const network = (name: string) => apiOf<NetworkJson>(hosts[0], `/networks/${name}`);
     const [shared, inner] = await Promise.all([network("shared"), network("blue_inner")]);
@@ -107,7 +113,7 @@ export class TwoStacks {
 }
 
 /** The answer of the host's daemon to a GET request. */
-export async function apiOf<T>(host: WallHost, path: string): Promise<T> {
+export async function apiOf<T>(host: IsolationHost, path: string): Promise<T> {
   return JSON.parse(
     await host.run(`curl -fsS --unix-socket ${host.socket} http://skep${path}`),
   ) as T;
@@ -115,10 +121,10 @@ export async function apiOf<T>(host: WallHost, path: string): Promise<T> {
 
 /** Waits for the task of a service on "shared" that publishes a port. */
 export async function taskOn(
-  host: WallHost,
+  host: IsolationHost,
   service: string,
   timeoutMs: number,
-): Promise<WallTask> {
+): Promise<IsolatedTask> {
   const isWanted = ({ Labels }: ContainerSummaryJson) =>
     Labels["com.docker.swarm.service.name"] === service;
   const { Id: id } = await until(

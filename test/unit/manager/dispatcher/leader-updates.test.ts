@@ -3,14 +3,14 @@ import { LeaderUpdates } from "../../../../src/manager/dispatcher/leader-updates
 
 describe("LeaderUpdates", () => {
   it("tells each node's latest watch of later leaders, until that ends", async () => {
-    const news = new LeaderUpdates();
+    const updates = new LeaderUpdates();
     const heard: string[] = [];
     const watch = (nodeId: string, name: string) => {
       const call = new AbortController();
       const tell = (address: string) => heard.push(`${name} ${address}`);
-      return { call, done: news.watch(nodeId, tell, call.signal) };
+      return { call, done: updates.watch(nodeId, tell, call.signal) };
     };
-    news.announce("a");
+    updates.announce("a");
     const [replaced, latest, other] = [
       watch("1", "replaced"),
       watch("1", "latest"),
@@ -18,13 +18,13 @@ describe("LeaderUpdates", () => {
     ];
     await replaced.done;
     replaced.call.abort();
-    news.announce("b");
+    updates.announce("b");
     other.call.abort();
     await other.done;
-    news.announce("c");
-    news.stop();
+    updates.announce("c");
+    updates.stop();
     await Promise.all([latest.done, watch("3", "late").done]);
-    news.announce("d");
+    updates.announce("d");
     assert.deepEqual(heard, ["latest b", "other b", "latest c"]);
   });
 });

@@ -34,8 +34,8 @@ table(
     return { ...tx.get("service", "web"), writes: changes.length, wakeAtMs };
   },
   {
-    "is doubted": [{}, having({ doubtedAt: { seconds: 5 }, outage: undefined })],
-    "is doubted only once": [site({ doubtedAt: since }), unchanged],
+    "is suspect": [{}, having({ doubtedAt: { seconds: 5 }, outage: undefined })],
+    "is suspect only once": [site({ doubtedAt: since }), unchanged],
     "is not judged by a stopped task": [
       { task: [aTask({ serviceId: "web", desiredState: "SHUTDOWN" })] },
       unchanged,

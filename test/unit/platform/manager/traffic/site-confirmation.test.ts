@@ -13,7 +13,7 @@ type Given = Heard & { service?: ServiceInput; streak?: Partial<Streak> | null; 
 
 const failing = { weight: 20, answered: 0, unansweredAt: 0, firstAt: 0, lastAt: 1000 };
 const outage = { outage: { seconds: 900 } };
-const [down, doubted] = [
+const [down, suspect] = [
   { isDown: true, isSuspect: true },
   { isDown: false, isSuspect: true },
 ];
@@ -38,21 +38,21 @@ table(
     ),
   {
     "is down after 20 failures if there is no GET": [answered(1, 1), down],
-    "is not down after 19": [{ streak: { weight: 19 } }, doubted],
+    "is not down after 19": [{ streak: { weight: 19 } }, suspect],
     "stays down with fewer": [{ streak: { weight: 1 }, service: outage }, down],
-    "is doubted first": [{ service: { doubtedAt: null } }, doubted],
-    "gets ten seconds for the GET": [{ service: { doubtedAt: { seconds: 991 } } }, doubted],
+    "is suspect first": [{ service: { doubtedAt: null } }, suspect],
+    "gets ten seconds for the GET": [{ service: { doubtedAt: { seconds: 991 } } }, suspect],
     "is not blamed on a task that has just started": [{ upAt: 995 }, well],
-    "is not down for five clients if the GET works": [clients(5), doubted],
+    "is not down for five clients if the GET works": [clients(5), suspect],
     "is down for six": [clients(6), down],
-    "is not down for six of long ago": [clients(6, 699), doubted],
+    "is not down for six of long ago": [clients(6, 699), suspect],
     "is down if requests no longer reach its tasks": [{ ...reached, ...answered(1, 0, 990) }, down],
     "stays down under a new leader": [{ streak: null, service: outage }, down],
     "is up once that leader's GET works": [{ streak: null, service: outage, ...probed(200) }, well],
-    "is doubted if a task fails its two requests": [{ streak: null, ...answered(2, 2) }, doubted],
-    "is not doubted for one": [{ streak: null, ...answered(1, 1) }, well],
-    "is not doubted for half of them": [{ streak: null, ...answered(4, 2) }, well],
-    "is not doubted a minute later": [{ streak: null, ...answered(2, 2, 940) }, well],
+    "is suspect if a task fails its two requests": [{ streak: null, ...answered(2, 2) }, suspect],
+    "is not suspect for one": [{ streak: null, ...answered(1, 1) }, well],
+    "is not suspect for half of them": [{ streak: null, ...answered(4, 2) }, well],
+    "is not suspect a minute later": [{ streak: null, ...answered(2, 2, 940) }, well],
   },
 );
 

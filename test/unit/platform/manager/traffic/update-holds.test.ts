@@ -24,7 +24,7 @@ interface Given {
   release?: { ignoresTraffic: boolean };
 }
 
-function judge(given: Given, labels = {}) {
+function evaluate(given: Given, labels = {}) {
   const { fresh, old, ages = [1], known = null, state = "UPDATING", hasFailed = false } = given;
   const specVersion = { index: 2 };
   const service = aNamedService(
@@ -85,7 +85,7 @@ const afterOld = {
   slot: { outdated: false },
 };
 
-table("the update of a site", (given: Given) => judge(given), {
+table("the update of a site", (given: Given) => evaluate(given), {
   "goes on without visitors": [{}, goesOn],
   "waits for the first answers if the site is busy": [{ known: {}, old: answered(10) }, firstLook],
   "waits for them if it was busy": [{ known: wasBusy }, firstLook],
@@ -140,7 +140,7 @@ table("the update of a site", (given: Given) => judge(given), {
   "is not judged without a route": [{ spec: { annotations: {} } }, undefined],
 });
 
-table("a new version", (given: Given) => judge(given)?.traffic?.passed, {
+table("a new version", (given: Given) => evaluate(given)?.traffic?.passed, {
   "passes with 100 good answers": [{ fresh: answered(100) }, true],
   "does not pass with 99": [{ fresh: answered(99) }, false],
   "has passed for good": [{ known: { passed: true } }, true],
@@ -157,7 +157,7 @@ const ends = having({ slotsMax: 0, reason: undefined, traffic: { canaryEnded: tr
 const good = { fresh: answered(100), ages: [5] };
 const failedBefore = { ...broken, task: { trafficFailure: { reason: "5xx" } } };
 
-table("a canary", (given: Given) => judge(given, { [canaryLabel]: "10%" }), {
+table("a canary", (given: Given) => evaluate(given, { [canaryLabel]: "10%" }), {
   "begins in one slot": [{ ages: [] }, holds(1)],
   "holds the others while it starts": [{ task: { status: { state: "STARTING" } } }, holds(0)],
   "ends after 100 good answers and the monitor period": [good, ends],

@@ -13,7 +13,7 @@ function span(from: number, to: number, requests: number, errors = 0): Second[] 
 interface Row extends Partial<Omit<Evidence, "fresh">> {
   readonly fresh: readonly Second[][];
   /** The numbers of the new tasks that fail, or what the verdict is without failures. */
-  readonly want: readonly number[] | "doubtful" | "fine";
+  readonly want: readonly number[] | "suspect" | "fine";
 }
 
 const healthy = [span(0, 90, 20), span(0, 90, 20)];
@@ -22,7 +22,7 @@ const rows: Record<string, Row> = {
   "fails a task that answers only errors": { fresh: [span(60, 68, 20, 20)], want: [0] },
   "fails a tenth of errors": { fresh: [span(60, 80, 20, 2)], want: [0] },
   "accepts one error in a hundred": { fresh: [span(60, 80, 1_000, 10)], want: "fine" },
-  "doubts the first errors": { fresh: [span(60, 62, 20, 20)], want: "doubtful" },
+  "doubts the first errors": { fresh: [span(60, 62, 20, 20)], want: "suspect" },
   "forgives a warm-up": {
     fresh: [[...span(60, 65, 500, 500), ...span(65, 68, 500)]],
     want: "fine",
@@ -35,7 +35,7 @@ const rows: Record<string, Row> = {
     fresh: [[...span(60, 70, 50), ...span(70, 72, 500, 500), ...span(72, 80, 50)]],
     want: "fine",
   },
-  "proves nothing by a few requests": { fresh: [span(60, 72, 1, 1)], want: "doubtful" },
+  "proves nothing by a few requests": { fresh: [span(60, 72, 1, 1)], want: "suspect" },
   "says nothing without requests": { fresh: [[]], want: "fine" },
   "says nothing without old answers": { fresh: [span(60, 90, 20, 20)], old: [], want: "fine" },
   "fails only the one bad task of many": {
@@ -81,12 +81,12 @@ const rows: Record<string, Row> = {
     fresh: [span(65, 95, 20, 20)],
     old: [[...span(0, 59, 20), ...span(59, 60, 20, 5)]],
     countsAfterOld: true,
-    want: "doubtful",
+    want: "suspect",
   },
   "does not count what no old task could answer": {
     fresh: [span(65, 75, 20, 20)],
     old: stopped,
-    want: "doubtful",
+    want: "suspect",
   },
   "uses the counts of a former leader": {
     fresh: [span(65, 75, 20, 20)],
@@ -97,7 +97,7 @@ const rows: Record<string, Row> = {
   },
 };
 
-function judge({ fresh, ...rest }: Omit<Row, "want">) {
+function evaluate({ fresh, ...rest }: Omit<Row, "want">) {
   return compareErrorRates({
     old: healthy,
     before: { requests: 0, errors: 0 },
@@ -110,8 +110,8 @@ function judge({ fresh, ...rest }: Omit<Row, "want">) {
 describe("the verdict on traffic", () => {
   for (const [name, row] of Object.entries(rows)) {
     it(name, () => {
-      const { failures, isElevated } = judge(row);
-      const withoutFailures = isElevated ? "doubtful" : "fine";
+      const { failures, isElevated } = evaluate(row);
+      const withoutFailures = isElevated ? "suspect" : "fine";
       assert.deepEqual(
         failures.size > 0 ? [...failures.keys()].map(Number) : withoutFailures,
         row.want,
@@ -120,7 +120,7 @@ describe("the verdict on traffic", () => {
   }
 
   it("names both shares", () => {
-    const { failures } = judge({ fresh: [span(60, 70, 20, 15)], old: [span(0, 90, 200, 1)] });
+    const { failures } = evaluate({ fresh: [span(60, 70, 20, 15)], old: [span(0, 90, 200, 1)] });
     assert.equal(failures.get("0"), "5xx for 75% of 200 requests, old tasks for 0.5%");
   });
 });

@@ -14,7 +14,7 @@ const strain = (kind: string, figure = 0, volume = "") => ({
   message: "as before",
   stack: "",
 });
-const judge = ([facts, ...before]: [Parts<PressureInputs>, ...Strain[]]) =>
+const evaluate = ([facts, ...before]: [Parts<PressureInputs>, ...Strain[]]) =>
   evaluatePressure(
     partOf({ cores: 4, load: 0, longLoad: 0, disks: [], stackOf: () => "shop", ...facts }),
     before,
@@ -23,7 +23,7 @@ const says = (message: RegExp) => having([{ message }]);
 const stays = says(/as before/);
 const loaded = (load: number) => ({ load, longLoad: load });
 
-table("the overload of a host", judge, {
+table("the overload of a host", evaluate, {
   "begins above twice its cores plus two": [[loaded(11)], says(/about 11 on 4 cores$/)],
   "does not begin at that mark": [[loaded(10)], []],
   "does not begin earlier with another strain": [[loaded(10), strain("disk-use")], []],
@@ -39,7 +39,7 @@ const used = (usedBytes: number) => ({
   disks: [{ folder: "/d", usedBytes, freeBytes: 1_000 - usedBytes }],
 });
 
-table("a nearly full disk", judge, {
+table("a nearly full disk", evaluate, {
   "begins at 90%": [[used(900)], says(/d is 90% full/)],
   "does not begin below": [[used(890)], []],
   "keeps its figure within one percent": [[used(905), strain("disk-use", 0.9)], stays],
@@ -56,7 +56,7 @@ const fullIn = (...timesMs: number[]) => ({
 });
 const filling = (volume: string) => strain("disk-filling", 5 * hourMs, volume);
 
-table("a filling disk", judge, {
+table("a filling disk", evaluate, {
   "is the one that is full first": [
     [fullIn(9 * hourMs, 4 * hourMs)],
     having([{ message: /in about 4 hours/, volume: "db", stack: "shop" }]),

@@ -26,19 +26,19 @@ const edits: Record<string, readonly [ReleaseStepInput[], ReleaseStepInput[]]> =
     [writer("db", "slow:1", "v", { task: { restart: { condition: "RESTART_NONE" } } })],
     [pg],
   ],
-  "a giver that comes first": [
+  "an old writer that comes first": [
     [writer("db", "slow:1", "v", replicas(3))],
     [step("db", "slow:3", replicas(3)), pg],
   ],
-  "a giver that depends on the taker": [
+  "an old writer that depends on the new writer": [
     [db],
     [pg, step("db", "slow:3", {}, { pg: "service_healthy" })],
   ],
-  "a giver that goes on reading": [
+  "an old writer that goes on reading": [
     [db],
     [pg, writer("db", "slow:3", share("v", { readOnly: true }))],
   ],
-  "a giver that is scaled to 0": [
+  "an old writer that is scaled to 0": [
     [writer("pg", "slow:2", "v", replicas(0)), db],
     [pg, writer("db", "slow:1", "v", replicas(0))],
   ],
@@ -50,7 +50,7 @@ const edits: Record<string, readonly [ReleaseStepInput[], ReleaseStepInput[]]> =
     [writer("db", "slow:1", "v", startFirst), writer("pg", "slow:2", "w", startFirst)],
     [writer("db", "slow:3", "w", startFirst), writer("pg", "slow:4", "v", startFirst)],
   ],
-  "a job that comes before the taker": [
+  "a job that comes before the new writer": [
     [db],
     [
       writer("convert", "migrate:1", "v", { replicatedJob: { totalCompletions: 1 } }),
@@ -103,7 +103,7 @@ describe("one service at a time writes a volume", () => {
     });
   }
 
-  it("when the giver's update rolls back by itself", async () => {
+  it("when the old writer's update rolls back by itself", async () => {
     const { cluster, former, settlesAs } = await deployed([db]);
     const update = { failureAction: "ROLLBACK_UPDATE" } as const;
     await cluster.deploy({ services: [pg, step("db", "bad:1", { update })] });
@@ -117,7 +117,7 @@ describe("one service at a time writes a volume", () => {
     await settlesAs(["pg slow:2 [slow:2]"]);
   });
 
-  it("when the giver is gone, and its task is on a node that is cut off", async () => {
+  it("when the old writer is gone, and its task is on a node that is cut off", async () => {
     const { cluster, service, notes, settlesAs } = await deployed([db]);
     const { id } = service("db");
     const nodeId = cluster.view.tasksOfService(id)[0]?.nodeId ?? "";
@@ -132,7 +132,7 @@ describe("one service at a time writes a volume", () => {
     await settlesAs(["pg slow:2 [slow:2]"]);
   });
 
-  it("when the giver alone is rolled back, which is refused until the taker lets go", async () => {
+  it("when the old writer alone is rolled back, which is refused until the new writer lets go", async () => {
     const { cluster, service, settlesAs } = await deployed([db]);
     await cluster.deploy({ services: [step("db", "slow:3"), pg] });
     const { id: serviceId, specVersion: version } = service("db");

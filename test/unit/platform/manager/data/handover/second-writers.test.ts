@@ -144,7 +144,7 @@ table(
   },
 );
 
-const keeper = aMounter("shop_db", [""], { ...composed, service: { kept: {} } });
+const stateful = aMounter("shop_db", [""], { ...composed, service: { kept: {} } });
 const inherited = {
   volume: [
     aVolume({
@@ -163,7 +163,7 @@ const stillHas = having([
 table(
   "a new writer of the heir of an anonymous volume",
   (old: Service) =>
-    checkImplicitWriters(stateWithData(inherited), anEdit([old], [keeper, aMounter("shop_web")])),
+    checkImplicitWriters(stateWithData(inherited), anEdit([old], [stateful, aMounter("shop_web")])),
   {
     "may take over the mount in the same edit": [shop, []],
     "is warned if the service has mounted another volume": [
@@ -182,7 +182,7 @@ table(
         ...inherited,
         release: [{ id: "shop/1", stack: "shop", steps: [{ serviceId, before: shop.spec }] }],
       }),
-      keeper,
+      stateful,
       new Map(),
     ),
   {

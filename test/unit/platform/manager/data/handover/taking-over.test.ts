@@ -37,7 +37,7 @@ import {
 } from "../volumes/mounting-services.ts";
 import { db, deleting, running, yielding } from "../volumes/used-volumes.ts";
 
-const taker = aMounter("shop_new");
+const newWriter = aMounter("shop_new");
 const old = (given: Mounting = {}, mounts = ["data"]) => aMounter("shop_old", mounts, given);
 
 table(
@@ -54,7 +54,7 @@ table(
   "what another service yields to a new writer",
   ([other, isRemoved]: [Service, boolean]) => {
     const tx = stateWith({ service: [other] });
-    takeOver(tx, taker, ["data"], new Map(isRemoved ? [[other.id, null]] : []));
+    takeOver(tx, newWriter, ["data"], new Map(isRemoved ? [[other.id, null]] : []));
     return tx.get("service", other.id)?.handover?.yielded;
   },
   {
@@ -75,7 +75,7 @@ const beside = (own: Service, given: TaskInput = {}) => ({
 
 table(
   "a new writer waits",
-  (given: State) => takeOver(stateWith(given), taker, ["data"]).handover?.awaitedServiceIds,
+  (given: State) => takeOver(stateWith(given), newWriter, ["data"]).handover?.awaitedServiceIds,
   {
     "for the task of a removed service": [leftBy(old()), ["shop_old"]],
     "for a service that is being deleted": [running(old(deleting), {}), ["shop_old"]],
@@ -84,7 +84,7 @@ table(
     "not for a task that has ended": [leftBy(old(), stopped), undefined],
     "not for one with another volume": [leftBy(old({}, ["log"])), undefined],
     "not for one without a service": [leftBy(old(), { serviceId: "" }), undefined],
-    "not for its own": [leftBy(taker), undefined],
+    "not for its own": [leftBy(newWriter), undefined],
     "not for a guest that writes beside the owner": [beside(owner("data")), undefined],
     "for a guest while the owner does not run": [beside(owner("data"), pending), ["blog_db"]],
     "for a guest while the owner only reads": [beside(owner("data:/data:ro")), ["blog_db"]],
@@ -115,16 +115,16 @@ table(
   ([service, given]: [Service, State]) => checkServiceEdit(stateWithData(given), specIn(service)),
   {
     "name a writer of another stack": [
-      [taker, running(aMounter("blog_db"))],
+      [newWriter, running(aMounter("blog_db"))],
       having([/blog_db of stack blog writes too/]),
     ],
-    "name a writer without a stack": [[taker, running(db)], having([/service db writes too/])],
+    "name a writer without a stack": [[newWriter, running(db)], having([/service db writes too/])],
     "name a twin in the same stack": [
-      [taker, running(old())],
+      [newWriter, running(old())],
       having([/shop_old, which runs the same program/]),
     ],
-    "omit one that is being deleted": [[taker, running(old(deleting))], []],
-    "omit one without replicas": [[taker, running(old(scaledTo(0)))], []],
+    "omit one that is being deleted": [[newWriter, running(old(deleting))], []],
+    "omit one without replicas": [[newWriter, running(old(scaledTo(0)))], []],
     "omit it for a service without replicas": [
       [aMounter("shop_new", ["data"], scaledTo(0)), running(old())],
       [],
@@ -144,7 +144,7 @@ table(
       having([/has the data of stack blog/]),
     ],
     "do not once it has used that": [[declaring, blogs(usedBy("shop_new"))], []],
-    "do not for an external volume": [[taker, blogs()], []],
+    "do not for an external volume": [[newWriter, blogs()], []],
     "do not for a volume without an owner": [[declaring, {}], []],
   },
 );
@@ -159,7 +159,7 @@ table(
     checkStackEdit(stateWithData(given), "shop", [specIn(service)], []),
   {
     "warns that an image's VOLUME is not kept": [
-      [taker, withVolume],
+      [newWriter, withVolume],
       having({ warnings: [/begins without the data in .rows/], changes: [] }),
     ],
     "does not with Compose's meaning": [[old(composed), withVolume], harmless],
@@ -190,7 +190,7 @@ table(
   },
   {
     "is refused while its successor holds the volume": [
-      [old(yielding, []), [taker]],
+      [old(yielding, []), [newWriter]],
       refused(/has handed volume data over to service shop_new: take the mount/),
     ],
     "passes once the successor has lost the mount": [
@@ -201,7 +201,7 @@ table(
       [old(yielding, []), [aMounter("shop_new", ["data"], deleting)]],
       accepted,
     ],
-    "passes if the two have only shared it": [[old({}, []), [taker]], accepted],
-    "passes if it adds no mount": [[old(yielding), [taker]], accepted],
+    "passes if the two have only shared it": [[old({}, []), [newWriter]], accepted],
+    "passes if it adds no mount": [[old(yielding), [newWriter]], accepted],
   },
 );

@@ -104,7 +104,7 @@ table(
 
 const kept = { volumes: [{ name: anonymous, slot: 1, path: "/data", isSource: true }] };
 const declared = aMount("data", { labels: ofShop });
-const [giver, returning] = [
+const [declaringService, returning] = [
   db(declared, { service: { kept } }),
   db(declared, { service: { kept, previousSpec: db(anonymous).spec } }),
 ];
@@ -117,21 +117,21 @@ table(
       service,
     ).flatMap((record) => record.kept?.volumes.map(({ heir }) => heir?.name)),
   {
-    "if the stack declares it": [[giver], ["data"]],
+    "if the stack declares it": [[declaringService], ["data"]],
     "not if it is external": [[db("data", { service: { kept } })], []],
-    "not before the service is its user": [[giver, { volume: [aVolume()] }], []],
+    "not before the service is its user": [[declaringService, { volume: [aVolume()] }], []],
     "not if another service has used it": [
-      [giver, { volume: [aVolume(usedBy("shop_db", "shop_web"))] }],
+      [declaringService, { volume: [aVolume(usedBy("shop_db", "shop_web"))] }],
       [],
     ],
     "not while another service names the old one": [
-      [giver, { service: [giver, aMounter("shop_web", [anonymous])] }],
+      [declaringService, { service: [declaringService, aMounter("shop_web", [anonymous])] }],
       [],
     ],
     "although its previous spec names the old one": [[returning], ["data"]],
     "but then not with an older node": [[returning, { node: [aHost(1, { features: [] })] }], []],
     "not with an older manager": [
-      [giver, { node: [aHost(1, { features: [] }, { role: "MANAGER" })] }],
+      [declaringService, { node: [aHost(1, { features: [] }, { role: "MANAGER" })] }],
       [],
     ],
   },

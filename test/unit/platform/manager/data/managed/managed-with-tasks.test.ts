@@ -78,7 +78,7 @@ table(
 
 const kept = { volumes: [{ name: anonymous, slot: 1, path: "/data", isSource: true }] };
 const declaring = (mount: string) => shop(aMount(mount, { labels: ofShop }), { service: { kept } });
-const [giver, own] = [declaring("data"), usedBy("shop_db")];
+const [declaringService, own] = [declaring("data"), usedBy("shop_db")];
 
 table(
   "the volumes that become heirs, or cease to be",
@@ -88,18 +88,21 @@ table(
       record.kept?.volumes.length,
     ]),
   {
-    "are none while the service is being deleted": [[{ ...giver, pendingDelete: true }, own], []],
+    "are none while the service is being deleted": [
+      [{ ...declaringService, pendingDelete: true }, own],
+      [],
+    ],
     "lack a mount at another path": [[declaring("data:/other"), own], []],
     "include one that another service has only named": [
-      [giver, { users: [...own.users, { service: "shop_web" }] }],
+      [declaringService, { users: [...own.users, { service: "shop_web" }] }],
       [["data", 1]],
     ],
     "lack the service's other volumes": [
-      [giver, own, { volume: [aVolumeNamed("log", own)] }],
+      [declaringService, own, { volume: [aVolumeNamed("log", own)] }],
       [["data", 1]],
     ],
     "include the former heir": [
-      [giver, own, { volume: [aVolumeNamed("log", { kept })] }],
+      [declaringService, own, { volume: [aVolumeNamed("log", { kept })] }],
       [
         ["data", 1],
         ["log", 0],

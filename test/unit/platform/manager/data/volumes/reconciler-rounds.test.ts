@@ -30,8 +30,8 @@ import {
 } from "./mounting-services.ts";
 import { db, dbOn, onDrained, running, type Situation, stateOf, withLog } from "./used-volumes.ts";
 
-const keeper = (name: string) => aMounter(name, [""], composed);
-const [shop, plain] = [keeper("shop_db"), aMounter("shop_web", [])];
+const stateful = (name: string) => aMounter(name, [""], composed);
+const [shop, plain] = [stateful("shop_db"), aMounter("shop_web", [])];
 const release = (state: "RELEASE_DEPLOYING" | "RELEASE_DEPLOYED") =>
   partOf<Release>({ stack: "shop", state });
 const [kind, deployed] = ["update", release("RELEASE_DEPLOYED")] as const;
@@ -44,7 +44,7 @@ table(
       stateOf([
         {},
         {
-          service: [db, shop, plain, keeper("blog_db")],
+          service: [db, shop, plain, stateful("blog_db")],
           volume: [aVolumeNamed("log", { replaced: [{ copyId: "old" }] })],
         },
       ]),

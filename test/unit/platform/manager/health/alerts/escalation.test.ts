@@ -42,7 +42,7 @@ function problemsAt(history: History, step: number): Problem[] {
 
 /** The messages with their steps, for alerts after two steps. */
 function messagesOf(history: History, hasElection = () => false): string[] {
-  let sightings: ConditionObservations = new Map();
+  let observations: ConditionObservations = new Map();
   let told: Problem[] = [];
   let list: ProblemTime[] = [];
   const messages: string[] = [];
@@ -55,13 +55,16 @@ function messagesOf(history: History, hasElection = () => false): string[] {
       problems,
       nowMs,
     );
-    if (hasElection()) sightings = inheritedObservations(list, nowMs, nowMs);
+    if (hasElection()) observations = inheritedObservations(list, nowMs, nowMs);
     const moment = { problems, told, afterMs: 2 * stepMs, nowMs };
-    sightings = observe(sightings, moment);
-    const news = planMessage(sightings, moment);
-    [sightings, told] = [observationsAfter(sightings, news), openAlertsAfter(told, news)];
-    if (hasAlertUpdates(news))
-      messages.push(`${step} ${paragraphsOf(news).join(" ").replaceAll(" (critical)", "")}`);
+    observations = observe(observations, moment);
+    const updates = planMessage(observations, moment);
+    [observations, told] = [
+      observationsAfter(observations, updates),
+      openAlertsAfter(told, updates),
+    ];
+    if (hasAlertUpdates(updates))
+      messages.push(`${step} ${paragraphsOf(updates).join(" ").replaceAll(" (critical)", "")}`);
   }
   return messages;
 }
