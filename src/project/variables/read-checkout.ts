@@ -5,9 +5,10 @@ import { envVariables } from "../load/load.ts";
 import type { Variables } from "../load/substitute.ts";
 import { Problems } from "../problems.ts";
 import type { UpContext } from "../semantics/draft.ts";
-import { dotenvsOf, isEnvFile, joinedText, onlyAssignments, valuesIn } from "./env-texts.ts";
+import { dotenvsOf, isEnvFile, valuesIn } from "./env-texts.ts";
 import { differingFiles, inferFiles } from "./older-versions/infer-files.ts";
 import { type LoadedProject, type ProjectSource, publicNames, readInputs } from "./read-inputs.ts";
+import { dotenvsToRecord } from "./record-dotenvs.ts";
 import { overridesOf, storedDotenvs, storedNames, storedNamesAt } from "./stored-files.ts";
 
 /** Larger compose files are not recorded in the release, so `skep env` cannot apply changes without a checkout. */
@@ -148,31 +149,20 @@ type FindPrevious = (kind: string, path: string) => InputFileJson | undefined;
 
 // The env files to record in the release. The `Owner` of each is the checkout that last changed its values.
 function withOwners(
-  { folder, shell, owner, lacksDotenv }: Checkout,
+  checkout: Checkout,
   cluster: StackValuesJson,
   reading: LoadedProject & { readonly localFiles: readonly InputFileJson[] },
   findPrevious: FindPrevious,
 ): { readonly files: InputFileJson[]; readonly replaced: ReplacedFile[] } {
-  // Keep recorded variables too, so that a deploy from an older commit does not drop a newer variable.
-  const recorded = valuesIn(findPrevious("dotenv", "")?.Text ?? "");
-  const isUsed = (name: string) =>
-    reading.referenced.has(name) || recorded.has(name) || name.startsWith("COMPOSE_");
-  const dotenvOf = (kind: string, sources: Checkout["envFiles"]) =>
-    inputFile(
-      kind,
-      relative(folder, sources.at(-1)?.file ?? join(folder, ".env")),
-      onlyAssignments(joinedText(sources), isUsed),
-    );
-  const nonEmpty = reading.envFiles.filter(({ text }) => text !== "");
-  // Several `--env-file`s are recorded both merged and one by one.
-  const parts =
-    nonEmpty.length > 1 && !nonEmpty.some(({ isFallback }) => isFallback) ? nonEmpty : [];
-  const dotenv = lacksDotenv && nonEmpty.length === 0 ? [] : [dotenvOf("dotenv", nonEmpty)];
+  const { shell, owner, lacksDotenv } = checkout;
+  const previousDotenv = findPrevious("dotenv", "");
+  const recorded = valuesIn(previousDotenv?.Text ?? "");
+  const { merged, parts } = dotenvsToRecord(checkout, reading, previousDotenv);
   // Only used variables are recorded, so for a newly used one the other checkout's value is unknown.
   const wasUsed = (name: string) =>
     recorded.has(name) || cluster.Inputs?.Files.some(({ Text }) => Text.includes(name));
   const replaced: ReplacedFile[] = [];
-  const files = [...dotenv, ...reading.files.filter(isEnvFile)].map((file) => {
+  const files = [...merged, ...reading.files.filter(isEnvFile)].map((file) => {
     const before = findPrevious(file.Kind, file.Path);
     const isLocal =
       file.Kind === "env"
@@ -192,7 +182,7 @@ function withOwners(
       replaced.push({ path: file.Path, owner: before.Owner, names: changedNames });
     return { ...file, Owner: owner };
   });
-  return { files: [...files, ...parts.map((part) => dotenvOf("dotenv-part", [part]))], replaced };
+  return { files: [...files, ...parts], replaced };
 }
 
 function inputFile(Kind: string, Path: string, Text: string): InputFileJson {

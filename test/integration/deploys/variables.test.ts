@@ -161,3 +161,31 @@ describe("the variables that 0.5.0 has stored", function () {
     assert.match(await shop.skep("service exec shop_web env"), /web:hunter2@/);
   });
 });
+
+describe("an import that refers to an unused variable of the checkout", function () {
+  this.timeout(400_000);
+  let cluster: TestCluster;
+
+  before(async () => {
+    cluster = await TestCluster.create({ managers: 1, images: [{}] });
+  });
+  after(async () => await cluster?.destroy());
+
+  it("takes effect at the next deploy, with that variable's value", async () => {
+    const shop = new DeployProject(cluster.first, "shop", {
+      "compose.yaml": compose,
+      Dockerfile: "FROM skep-test",
+      ".env": "PW=hunter1\nNEXT=hunter2",
+      "web.env": "SIGNUPS=on",
+      "new.env": `PW=\${NEXT:-changeme}`,
+      page: "page",
+    });
+    await shop.skep("deploy");
+    const { body } = await cluster.first.api("GET", "/stacks/shop/variables/values");
+    assert.doesNotMatch(JSON.stringify(body), /hunter2/);
+    assert.match(await shop.skep("env import new.env --as .env"), /needs NEXT from a checkout/);
+    assert.match(await shop.skep("service exec shop_web env"), /web:hunter1@db/);
+    await shop.skep("deploy");
+    assert.match(await shop.skep("service exec shop_web env"), /web:hunter2@db/);
+  });
+});

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { hiddenValue } from "../../../api/syntax/diff-values.ts";
 import { isRedacted } from "../../../api/syntax/variables/redacted.ts";
 import type { InputsJson } from "../../../api/wire/variables.ts";
+import { fewNames } from "../../../base/lists.ts";
 import { scopedName } from "../../names.ts";
 import { withOnlyServices } from "../../plan/choose-services.ts";
 import { releasedText } from "../../plan/release-request.ts";
@@ -10,7 +11,7 @@ import type { StackModel } from "../../schema/stack-model.ts";
 import type { UpContext } from "../../semantics/draft.ts";
 import { differingNames } from "../changed-inputs.ts";
 import type { LoadedProject } from "../read-inputs.ts";
-import { overridesOf } from "../stored-files.ts";
+import { overridesOf, removedNames } from "../stored-files.ts";
 import type { InputGroup } from "./input-groups.ts";
 import type { ServicePart } from "./replay.ts";
 import {
@@ -21,7 +22,6 @@ import {
   replayContext,
   withProbeValues,
 } from "./replay.ts";
-import { unrecordedReferences } from "./unrecorded-references.ts";
 
 /** The reason why a variable change cannot be applied from the recorded files, and needs a deploy from a checkout. */
 export interface Blocker {
@@ -71,10 +71,9 @@ export function readChange(
     [...after.missing].some((path) => !before.missing.has(path))
   )
     return { blocker: "the change names another file of the project" };
-  if (needsCheckoutVariables(to, before, after, context))
-    return {
-      blocker: "an imported value refers to a variable that only a checkout's env file can supply",
-    };
+  const needed = neededFromCheckout(to, after, context);
+  if (needed.length > 0)
+    return { blocker: `the change needs ${fewNames(needed)} from a checkout's env file` };
   after.problems.check();
   const unrecordedPart = (other: StackModel) =>
     partNeedingCheckout(stack, services, [other, after.model]) ??
@@ -120,18 +119,18 @@ function groupModel(stack: string, names: readonly string[], model: StackModel):
   return { ...group, secrets: filesOf("secrets"), configs: filesOf("configs") };
 }
 
-// Dummy values reveal whether the project depends on the variables that the deploy did not record.
-function needsCheckoutVariables(
-  to: InputsJson,
-  before: LoadedProject,
-  after: LoadedProject,
-  context: UpContext,
-): boolean {
-  const names = unrecordedReferences(to, before, after);
-  if (names.length === 0) return false;
-  const Shell = { ...to.Shell, ...Object.fromEntries(names.map((name) => [name, "7"])) };
+// The variables that the project now needs, and whose values the deploy left in its checkout's `.env`.
+function neededFromCheckout(to: InputsJson, after: LoadedProject, context: UpContext): string[] {
+  const removed = removedNames(to);
+  const names = to.Files.flatMap(({ OmittedNames = [] }) => OmittedNames).filter(
+    (name) =>
+      after.referenced.has(name) && after.variables(name) === undefined && !removed.includes(name),
+  );
+  if (names.length === 0) return [];
+  // The reference may be in a line that nothing uses. Dummy values reveal whether it has an effect.
+  const Shell = { ...to.Shell, ...Object.fromEntries(names.map((name) => [name, hiddenValue])) };
   const probe = replay({ ...to, Shell }, context);
-  return !isDeepStrictEqual(objectTexts(probe.model), objectTexts(after.model));
+  return isDeepStrictEqual(objectTexts(probe.model), objectTexts(after.model)) ? [] : names;
 }
 
 function unusedNames(

@@ -45,11 +45,12 @@ function projectInputsJson(inputs: Omit<ServiceInputs, "services">): ProjectInpu
     Shell: inputs.shell,
     Folder: inputs.folder,
     Profiles: inputs.profiles,
-    Files: inputs.files.map(({ kind, path, text, owner }) => ({
+    Files: inputs.files.map(({ kind, path, text, owner, omittedNames }) => ({
       Kind: kind,
       Path: path,
       Text: text,
       Owner: owner,
+      ...(omittedNames.length > 0 && { OmittedNames: omittedNames }),
     })),
   };
 }
@@ -110,6 +111,7 @@ function readProjectInputs(json: JsonObject): Omit<ServiceInputs, "services"> {
       path: file.text("Path"),
       text: file.text("Text"),
       owner: file.text("Owner"),
+      omittedNames: readNames(file, "OmittedNames"),
     })),
   };
 }

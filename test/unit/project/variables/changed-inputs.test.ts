@@ -8,7 +8,6 @@ import {
 } from "../../../../src/project/variables/changed-inputs.ts";
 import { patchSpec } from "../../../../src/project/variables/recorded/patch-spec.ts";
 import { readChange } from "../../../../src/project/variables/recorded/read-change.ts";
-import { importedFile } from "../../../../src/project/variables/stored-files.ts";
 import { having, type Parts, partOf, refused, table } from "../../../support/tables.ts";
 
 const file = (Kind: string, Path: string, Text: string) => ({ Kind, Path, Text, Owner: "" });
@@ -61,27 +60,6 @@ function change(keys: string) {
     },
   );
 }
-
-function importing(Text: string) {
-  const Files = [
-    file("compose", "f", "services: {a: {image: $I, volumes: ['$DATA:/d']}}"),
-    { ...file("dotenv", ".env", "I=x\nDATA=/srv/app"), Owner: "a checkout" },
-  ];
-  const from = { ...noInputs, Folder: "/p", Files };
-  const Imports = { Files: [importedFile("dotenv", ".env", Text)], Marks: {} };
-  const context = { ...noContext, stack: "s" };
-  const result = readChange({ inputs: from, services: ["s_a"] }, { ...from, Imports }, context);
-  return "blocker" in result ? "stored" : result.after.services[0]?.fields.volumes?.[0]?.source;
-}
-
-table("an imported value", importing, {
-  "is only stored if it needs an unrecorded variable": [`DATA=/srv/\${SUB}`, "stored"],
-  "is only stored if it needs one without braces": ["DATA=/srv/$SUB", "stored"],
-  "is deployed if it needs a recorded variable": [`DATA=/srv/\${I}`, "/srv/x"],
-  "is deployed if the import defines the variable": ["SUB=b\nDATA=/srv/$SUB", "/srv/b"],
-  "is deployed beside an unused line that needs one": ["DATA=/srv/b\nOTHER=$SUB", "/srv/b"],
-  "is deployed with its default": [`DATA=/srv/\${SUB:-b}`, "/srv/b"],
-});
 
 table("a variable that is set", change, {
   "is unused if nothing names it": ["environment: [A=1]", having({ unused: ["V"] })],

@@ -1,0 +1,125 @@
+import assert from "node:assert/strict";
+import fc from "fast-check";
+import type { InputsJson } from "../../../../src/api/wire/variables.ts";
+import type { StackModel } from "../../../../src/project/schema/stack-model.ts";
+import { noContext } from "../../../../src/project/semantics/draft.ts";
+import { layeredText } from "../../../../src/project/variables/layered-text.ts";
+import { readCheckout } from "../../../../src/project/variables/read-checkout.ts";
+import { readChange } from "../../../../src/project/variables/recorded/read-change.ts";
+import { importedAt, importedFile } from "../../../../src/project/variables/stored-files.ts";
+import { table } from "../../../support/tables.ts";
+
+/** The keys of the only service, and the env files of its checkout by name. */
+interface Project {
+  readonly keys: string;
+  readonly files: Readonly<Record<string, string>>;
+}
+
+const context = { ...noContext, stack: "s" };
+const environmentOf = ({ services }: StackModel) => services[0]?.fields.environment;
+
+function deploy({ keys, files }: Project, Inputs?: InputsJson) {
+  const checkout = {
+    sources: [{ file: "/p/compose.yaml", text: `services: {a: {image: x, ${keys}}}` }],
+    folder: "/p",
+    folderInRepository: "",
+    owner: "a checkout",
+    envFiles: [{ file: "/p/.env", text: files[".env"] ?? "" }],
+    lacksDotenv: files[".env"] === undefined,
+    shell: () => undefined,
+    readText: (path: string) => files[path.slice("/p/".length)],
+    readBytes: () => Buffer.alloc(0),
+  };
+  const recorded = Inputs && { Inputs, Imports: Inputs.Imports };
+  return readCheckout(checkout, { Stored: {}, Release: 1, Hidden: [], ...recorded }, () => context);
+}
+
+function withImport(inputs: InputsJson, text: string, path = ".env"): InputsJson {
+  const merged = layeredText(importedAt(inputs, path)?.Text ?? "", text);
+  const { Files = [], Marks = {} } = inputs.Imports ?? {};
+  const others = Files.filter(({ Path }) => Path !== path);
+  const file = importedFile(path === ".env" ? "dotenv" : "env", path, merged);
+  return { ...inputs, Imports: { Files: [...others, file], Marks } };
+}
+
+function change(from: InputsJson, to: InputsJson) {
+  return readChange({ inputs: from, services: ["s_a"] }, to, context);
+}
+
+const project = {
+  keys: "environment: [DATA=$DATA, APP=$APP]",
+  files: { ".env": "DATA=old\nAPP=shop\nUNUSED=private\n", "a.env": "" },
+};
+const deployed = deploy(project).inputs;
+const withKeys = (keys: string) => deploy({ ...project, keys }).inputs;
+const deferred = "the change needs UNUSED from a checkout's env file";
+
+table(
+  "an imported value",
+  ([text, from = deployed, path]: [string, InputsJson?, string?]) => {
+    const result = change(from, withImport(from, text, path));
+    return "blocker" in result ? result.blocker : environmentOf(result.after)?.["DATA"];
+  },
+  {
+    "is deferred if it needs an unrecorded value": [["DATA=$UNUSED"], deferred],
+    "is deferred in spite of a default": [[`DATA=\${UNUSED:-7}`], deferred],
+    "is deferred if an earlier import needs the value": [
+      ["DATA=$DIR", withImport(deployed, "DIR=$UNUSED")],
+      deferred,
+    ],
+    "is deferred in a service's env file": [
+      ["DATA=$UNUSED", withKeys("env_file: a.env"), "a.env"],
+      deferred,
+    ],
+    "is deferred after a deploy without .env": [
+      ["DATA=$UNUSED", deploy({ ...project, files: {} }, deployed).inputs],
+      deferred,
+    ],
+    "is deployed if it needs a recorded value": [["DATA=$APP"], "shop"],
+    "is deployed if a service uses all of .env": [
+      ["DATA=$UNUSED", withKeys("env_file: .env")],
+      "private",
+    ],
+    "is deployed if the import defines the variable": [["UNUSED=b\nDATA=$UNUSED"], "b"],
+    "is deployed beside an unused line that needs a value": [["DATA=b\nOTHER=$UNUSED"], "b"],
+    "gets its default if the checkout lacks the variable too": [[`DATA=\${OTHER:-b}`], "b"],
+    "gets its default if the variable was removed": [
+      [`DATA=\${UNUSED:-b}`, { ...deployed, Imports: { Files: [], Marks: { UNUSED: "removed" } } }],
+      "b",
+    ],
+  },
+);
+
+describe("imports after a deploy", () => {
+  const name = fc.constantFrom(..."ABCDe");
+  const reference = fc.oneof(
+    name.map((key) => `$${key}`),
+    name.map((key) => `\${${key}:-x}`),
+  );
+  const line = fc
+    .tuple(name, fc.nat(9), fc.array(reference, { maxLength: 2 }))
+    .map(([key, digit, references]) => `${key}=${digit}${references}\n`);
+  const text = fc.array(line, { maxLength: 4 }).map((lines) => lines.join(""));
+  const projects = fc.record({
+    keys: fc.constantFrom("environment: [A=$A]", "env_file: .env", "env_file: a.env"),
+    files: fc.record({ ".env": text, "a.env": text }),
+  });
+  const imports = fc.array(fc.tuple(text, fc.constantFrom(".env", "a.env")), { maxLength: 3 });
+
+  it("give the same values as a deploy from the checkout, or wait for one", () => {
+    fc.assert(
+      fc.property(projects, imports, (drawn, files) => {
+        let from = deploy(drawn).inputs;
+        for (const [imported, path] of files) {
+          const to = withImport(from, imported, path);
+          const result = change(from, to);
+          const next = deploy(drawn, to);
+          if ("blocker" in result) assert.notEqual(drawn.keys, "env_file: .env");
+          else assert.deepEqual(environmentOf(result.after), environmentOf(next.model));
+          from = "blocker" in result ? next.inputs : to;
+        }
+      }),
+      { numRuns: 500 },
+    );
+  });
+});
