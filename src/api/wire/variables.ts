@@ -125,6 +125,6 @@ export interface InputFileJson {
   readonly Text: string;
   /** For an env file: the checkout that last changed its values, or "". */
   readonly Owner: string;
-  /** For "dotenv": the variables that the checkout defines, but that `Text` omits because the deploy did not use them. */
+  /** For "dotenv" and "dotenv-part": the variables that `Text` omits because the deploy did not use them. */
   readonly OmittedNames?: readonly string[];
 }

@@ -1,6 +1,7 @@
 import { relative } from "node:path";
 import { isClientSetting } from "../../api/syntax/variables/limits.ts";
 import type { InputFileJson } from "../../api/wire/variables.ts";
+import { fewNames } from "../../base/lists.ts";
 import { valuesIn } from "./env-texts.ts";
 import type { Checkout, LoadedCheckout } from "./read-checkout.ts";
 import { importedAt, overridesOf, removedNames, storedNamesAt } from "./stored-files.ts";
@@ -50,7 +51,7 @@ export function checkoutNotes(
       .filter(isRequired)
       .map((path) => `The stored variables stand in for ${relative(folder, path)}`),
   ];
-  const warnings: string[] = [];
+  const warnings = omittedValueWarnings(reading);
   const stored = new Map(
     reading.envFiles
       .flatMap(({ file }) => [...storedAt(relative(folder, file))])
@@ -94,4 +95,17 @@ function namesByFile(
       if (isWanted(name, value)) names.set(Path, (names.get(Path) ?? new Set<string>()).add(name));
   }
   return [...names].map(([path, fileNames]) => [path, [...fileNames].join(", ")]);
+}
+
+// Reports newly used variables whose values are only in the env file of the checkout that deployed earlier.
+function omittedValueWarnings(reading: LoadedCheckout): string[] {
+  const { retainedFiles, referenced, variables, inputs } = reading;
+  const removed = removedNames(inputs);
+  return retainedFiles.flatMap(({ Path, OmittedNames = [] }) => {
+    const names = OmittedNames.filter(
+      (name) => referenced.has(name) && variables(name) === undefined && !removed.includes(name),
+    );
+    if (names.length === 0) return [];
+    return `this deploy has no value for ${fewNames(names)}, which an earlier deploy found in ${Path} but did not use; deploy from a checkout that has that file, or use \`skep env set\``;
+  });
 }

@@ -5,10 +5,10 @@ import { envVariables } from "../load/load.ts";
 import type { Variables } from "../load/substitute.ts";
 import { Problems } from "../problems.ts";
 import type { UpContext } from "../semantics/draft.ts";
-import { dotenvsOf, isEnvFile, valuesIn } from "./env-texts.ts";
+import { isEnvFile, valuesIn } from "./env-texts.ts";
 import { differingFiles, inferFiles } from "./older-versions/infer-files.ts";
 import { type LoadedProject, type ProjectSource, publicNames, readInputs } from "./read-inputs.ts";
-import { dotenvsToRecord } from "./record-dotenvs.ts";
+import { dotenvsToRecord, restoredDotenvs } from "./record-dotenvs.ts";
 import { overridesOf, storedDotenvs, storedNames, storedNamesAt } from "./stored-files.ts";
 
 /** Larger compose files are not recorded in the release, so `skep env` cannot apply changes without a checkout. */
@@ -81,7 +81,7 @@ export function readCheckout(
       files.find(({ Path }) => Path === path || kind === "dotenv")
     );
   };
-  const retainedFiles = checkout.lacksDotenv ? dotenvsOf(previousFiles) : [];
+  const retainedFiles = checkout.lacksDotenv ? restoredDotenvs(previousFiles) : [];
   const localFiles = (checkout.lacksDotenv ? [] : checkout.envFiles).map(({ file, text }) =>
     inputFile("dotenv", relative(folder, file), text),
   );
@@ -155,9 +155,8 @@ function withOwners(
   findPrevious: FindPrevious,
 ): { readonly files: InputFileJson[]; readonly replaced: ReplacedFile[] } {
   const { shell, owner, lacksDotenv } = checkout;
-  const previousDotenv = findPrevious("dotenv", "");
-  const recorded = valuesIn(previousDotenv?.Text ?? "");
-  const { merged, parts } = dotenvsToRecord(checkout, reading, previousDotenv);
+  const recorded = valuesIn(findPrevious("dotenv", "")?.Text ?? "");
+  const { merged, parts } = dotenvsToRecord(checkout, reading, findPrevious);
   // Only used variables are recorded, so for a newly used one the other checkout's value is unknown.
   const wasUsed = (name: string) =>
     recorded.has(name) || cluster.Inputs?.Files.some(({ Text }) => Text.includes(name));

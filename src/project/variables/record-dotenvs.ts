@@ -1,8 +1,8 @@
-import { join, relative, resolve } from "node:path";
+import { join, relative } from "node:path";
 import { variablesMax } from "../../api/syntax/variables/limits.ts";
 import type { InputFileJson } from "../../api/wire/variables.ts";
 import type { ComposeSource } from "../load/load.ts";
-import { joinedText, onlyAssignments, valuesIn } from "./env-texts.ts";
+import { dotenvsOf, joinedText, linesIn, onlyAssignments, valuesIn } from "./env-texts.ts";
 import type { LoadedProject, ProjectSource } from "./read-inputs.ts";
 
 type DotenvSource = Pick<ProjectSource, "folder" | "envFiles"> & { readonly lacksDotenv: boolean };
@@ -16,56 +16,53 @@ interface RecordedDotenvs {
 
 /**
  * What a deploy records of `.env` or its `--env-file`s. Unused lines may hold personal credentials, so only their names
- * leave the checkout. `previous` is the merged file that the last deploy recorded.
+ * leave the checkout. `findPrevious` returns a file that the last deploy recorded.
  */
 export function dotenvsToRecord(
-  checkout: DotenvSource,
-  project: LoadedProject,
-  previous: InputFileJson | undefined,
+  { folder, lacksDotenv, envFiles: localFiles }: DotenvSource,
+  { referenced, envFiles }: LoadedProject,
+  findPrevious: (kind: string, path: string) => InputFileJson | undefined,
 ): RecordedDotenvs {
-  const { folder, lacksDotenv } = checkout;
-  const nonEmpty = project.envFiles.filter(({ text }) => text !== "");
-  const used = usedNames(folder, project, previous);
-  const isUsed = (name: string) => used.has(name) || name.startsWith("COMPOSE_");
-  const usedLinesOf = (Kind: string, sources: readonly ComposeSource[]) => ({
-    Kind,
-    Path: relative(folder, sources.at(-1)?.file ?? join(folder, ".env")),
-    Text: onlyAssignments(joinedText(sources), isUsed),
-    Owner: "",
-  });
-  const defined = lacksDotenv
-    ? (previous?.OmittedNames ?? [])
-    : namesIn(joinedText(checkout.envFiles));
-  const OmittedNames = defined.filter((name) => !isUsed(name)).slice(0, variablesMax);
-  if (lacksDotenv && nonEmpty.length === 0 && OmittedNames.length === 0)
-    return { merged: [], parts: [] };
+  // Keep recorded variables too, so that a deploy from an older commit does not drop a newer variable.
+  const recorded = valuesIn(findPrevious("dotenv", "")?.Text ?? "");
+  const isUsed = (name: string) =>
+    referenced.has(name) || recorded.has(name) || name.startsWith("COMPOSE_");
+  const record = (Kind: string, sources: readonly ComposeSource[]): InputFileJson => {
+    const Path = relative(folder, sources.at(-1)?.file ?? join(folder, ".env"));
+    // `sources` include the imported lines, whose values the cluster already has.
+    const originals = localFiles.filter((local) => sources.some(({ file }) => file === local.file));
+    const defined = lacksDotenv
+      ? (findPrevious(Kind, Path)?.OmittedNames ?? [])
+      : [...valuesIn(joinedText(originals)).keys()];
+    const OmittedNames = defined.filter((name) => !isUsed(name)).slice(0, variablesMax);
+    const Text = onlyAssignments(joinedText(sources), isUsed);
+    return { Kind, Path, Text, Owner: "", ...(OmittedNames.length > 0 && { OmittedNames }) };
+  };
+  const nonEmpty = envFiles.filter(({ text }) => text !== "");
+  const merged = record("dotenv", nonEmpty);
   const hasParts = nonEmpty.length > 1 && !nonEmpty.some(({ isFallback }) => isFallback);
   return {
-    merged: [
-      { ...usedLinesOf("dotenv", nonEmpty), ...(OmittedNames.length > 0 && { OmittedNames }) },
-    ],
-    parts: hasParts ? nonEmpty.map((part) => usedLinesOf("dotenv-part", [part])) : [],
+    merged: lacksDotenv && nonEmpty.length === 0 && !merged.OmittedNames ? [] : [merged],
+    parts: hasParts ? nonEmpty.map((part) => record("dotenv-part", [part])) : [],
   };
 }
 
-function usedNames(
-  folder: string,
-  { referenced, files, envFiles }: LoadedProject,
-  previous: InputFileJson | undefined,
-): Set<string> {
-  // A service with `env_file: .env` uses every line.
-  const usedWhole = files.filter(
-    ({ Kind, Path }) =>
-      Kind === "env" && envFiles.some(({ file }) => file === resolve(folder, Path)),
-  );
-  return new Set([
-    ...referenced,
-    ...usedWhole.flatMap(({ Text }) => namesIn(Text)),
-    // Keep recorded variables too, so that a deploy from an older commit does not drop a newer variable.
-    ...namesIn(previous?.Text ?? ""),
-  ]);
-}
-
-function namesIn(text: string): string[] {
-  return [...valuesIn(text).keys()];
+/**
+ * Like `dotenvsOf`, but restores the omitted lines of a file that a service lists under `env_file`, since such a file is
+ * also recorded in full.
+ */
+export function restoredDotenvs(files: readonly InputFileJson[]): InputFileJson[] {
+  return dotenvsOf(files).map((dotenv) => {
+    const { Text, OmittedNames } = dotenv;
+    const full = files.find(({ Kind, Path }) => Kind === "env" && Path === dotenv.Path)?.Text;
+    if (full === undefined || OmittedNames === undefined) return dotenv;
+    const [used, available] = [linesIn(Text), linesIn(full)];
+    // The full copy may be from an earlier deploy, if only an inactive profile needs it.
+    if (onlyAssignments(full, (name) => used.has(name)) !== Text) return dotenv;
+    return {
+      ...dotenv,
+      Text: onlyAssignments(full, (name) => used.has(name) || OmittedNames.includes(name)),
+      OmittedNames: OmittedNames.filter((name) => !available.has(name)),
+    };
+  });
 }

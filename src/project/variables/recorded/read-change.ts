@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { hiddenValue } from "../../../api/syntax/diff-values.ts";
 import { isRedacted } from "../../../api/syntax/variables/redacted.ts";
-import type { InputsJson } from "../../../api/wire/variables.ts";
+import type { InputFileJson, InputsJson } from "../../../api/wire/variables.ts";
 import { fewNames } from "../../../base/lists.ts";
 import { scopedName } from "../../names.ts";
 import { withOnlyServices } from "../../plan/choose-services.ts";
@@ -10,8 +10,10 @@ import { problemLine } from "../../problems.ts";
 import type { StackModel } from "../../schema/stack-model.ts";
 import type { UpContext } from "../../semantics/draft.ts";
 import { differingNames } from "../changed-inputs.ts";
+import { envText } from "../env-texts.ts";
 import type { LoadedProject } from "../read-inputs.ts";
-import { overridesOf, removedNames } from "../stored-files.ts";
+import { restoredDotenvs } from "../record-dotenvs.ts";
+import { overridesOf } from "../stored-files.ts";
 import type { InputGroup } from "./input-groups.ts";
 import type { ServicePart } from "./replay.ts";
 import {
@@ -71,7 +73,7 @@ export function readChange(
     [...after.missing].some((path) => !before.missing.has(path))
   )
     return { blocker: "the change names another file of the project" };
-  const needed = neededFromCheckout(to, after, context);
+  const needed = neededFromCheckout({ inputs: to, services }, after, context);
   if (needed.length > 0)
     return { blocker: `the change needs ${fewNames(needed)} from a checkout's env file` };
   after.problems.check();
@@ -119,18 +121,28 @@ function groupModel(stack: string, names: readonly string[], model: StackModel):
   return { ...group, secrets: filesOf("secrets"), configs: filesOf("configs") };
 }
 
-// The variables that the project now needs, and whose values the deploy left in its checkout's `.env`.
-function neededFromCheckout(to: InputsJson, after: LoadedProject, context: UpContext): string[] {
-  const removed = removedNames(to);
-  const names = to.Files.flatMap(({ OmittedNames = [] }) => OmittedNames).filter(
-    (name) =>
-      after.referenced.has(name) && after.variables(name) === undefined && !removed.includes(name),
-  );
+// The variables that the services now need, and whose values the deploy left in its checkout's env files. Such a value
+// may be overridden, or appear only in a line that nothing uses, so dummy values reveal whether it has an effect.
+function neededFromCheckout(
+  { inputs, services }: InputGroup,
+  after: LoadedProject,
+  context: UpContext,
+): string[] {
+  const dotenvs = restoredDotenvs(inputs.Files);
+  const unknownIn = ({ OmittedNames = [] }: InputFileJson) =>
+    OmittedNames.filter((name) => after.referenced.has(name));
+  const names = [...new Set(dotenvs.flatMap(unknownIn))];
   if (names.length === 0) return [];
-  // The reference may be in a line that nothing uses. Dummy values reveal whether it has an effect.
-  const Shell = { ...to.Shell, ...Object.fromEntries(names.map((name) => [name, hiddenValue])) };
-  const probe = replay({ ...to, Shell }, context);
-  return isDeepStrictEqual(objectTexts(probe.model), objectTexts(after.model)) ? [] : names;
+  const withDummies = dotenvs.map((file) => ({
+    ...file,
+    Text: envText(unknownIn(file).map((name) => [name, hiddenValue])) + file.Text,
+  }));
+  const otherFiles = inputs.Files.filter(({ Kind }) => !Kind.startsWith("dotenv"));
+  const probe = replay({ ...inputs, Files: [...otherFiles, ...withDummies] }, context);
+  const textsOf = ({ model }: LoadedProject) =>
+    objectTexts(groupModel(context.stack, services, model));
+  if (isDeepStrictEqual(textsOf(probe), textsOf(after))) return [];
+  return names.filter((name) => probe.variables(name) !== after.variables(name));
 }
 
 function unusedNames(

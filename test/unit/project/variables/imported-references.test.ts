@@ -3,13 +3,14 @@ import fc from "fast-check";
 import type { InputsJson } from "../../../../src/api/wire/variables.ts";
 import type { StackModel } from "../../../../src/project/schema/stack-model.ts";
 import { noContext } from "../../../../src/project/semantics/draft.ts";
+import { checkoutNotes } from "../../../../src/project/variables/checkout-notes.ts";
 import { layeredText } from "../../../../src/project/variables/layered-text.ts";
 import { readCheckout } from "../../../../src/project/variables/read-checkout.ts";
 import { readChange } from "../../../../src/project/variables/recorded/read-change.ts";
 import { importedAt, importedFile } from "../../../../src/project/variables/stored-files.ts";
 import { table } from "../../../support/tables.ts";
 
-/** The keys of the only service, and the env files of its checkout by name. */
+/** The keys of the only service, and the env files of its checkout by name. prod.env is a second `--env-file`. */
 interface Project {
   readonly keys: string;
   readonly files: Readonly<Record<string, string>>;
@@ -18,18 +19,23 @@ interface Project {
 const context = { ...noContext, stack: "s" };
 const environmentOf = ({ services }: StackModel) => services[0]?.fields.environment;
 
-function deploy({ keys, files }: Project, Inputs?: InputsJson) {
-  const checkout = {
+function checkoutOf({ keys, files }: Project) {
+  const envFileNames = files["prod.env"] === undefined ? [".env"] : [".env", "prod.env"];
+  return {
     sources: [{ file: "/p/compose.yaml", text: `services: {a: {image: x, ${keys}}}` }],
     folder: "/p",
     folderInRepository: "",
     owner: "a checkout",
-    envFiles: [{ file: "/p/.env", text: files[".env"] ?? "" }],
+    envFiles: envFileNames.map((name) => ({ file: `/p/${name}`, text: files[name] ?? "" })),
     lacksDotenv: files[".env"] === undefined,
     shell: () => undefined,
     readText: (path: string) => files[path.slice("/p/".length)],
     readBytes: () => Buffer.alloc(0),
   };
+}
+
+function deploy(given: Project, Inputs?: InputsJson) {
+  const checkout = checkoutOf(given);
   const recorded = Inputs && { Inputs, Imports: Inputs.Imports };
   return readCheckout(checkout, { Stored: {}, Release: 1, Hidden: [], ...recorded }, () => context);
 }
@@ -38,7 +44,7 @@ function withImport(inputs: InputsJson, text: string, path = ".env"): InputsJson
   const merged = layeredText(importedAt(inputs, path)?.Text ?? "", text);
   const { Files = [], Marks = {} } = inputs.Imports ?? {};
   const others = Files.filter(({ Path }) => Path !== path);
-  const file = importedFile(path === ".env" ? "dotenv" : "env", path, merged);
+  const file = importedFile(path === "a.env" ? "env" : "dotenv", path, merged);
   return { ...inputs, Imports: { Files: [...others, file], Marks } };
 }
 
@@ -75,6 +81,17 @@ table(
       ["DATA=$UNUSED", deploy({ ...project, files: {} }, deployed).inputs],
       deferred,
     ],
+    "is deferred if a later env file overrides the imported variable": [
+      [
+        "DATA=$UNUSED",
+        withImport(
+          deploy({ ...project, files: { ...project.files, "prod.env": "UNUSED=prod" } }).inputs,
+          "UNUSED=dev",
+        ),
+        "prod.env",
+      ],
+      deferred,
+    ],
     "is deployed if it needs a recorded value": [["DATA=$APP"], "shop"],
     "is deployed if a service uses all of .env": [
       ["DATA=$UNUSED", withKeys("env_file: .env")],
@@ -90,6 +107,26 @@ table(
   },
 );
 
+describe("an unused variable of .env", () => {
+  it("does not defer a change for the services that do not need it", () => {
+    const to = withImport(deployed, "DATA=$UNUSED");
+    assert.ok("after" in readChange({ inputs: deployed, services: ["s_b"] }, to, context));
+  });
+
+  it("is no longer recorded when no service lists the file", () => {
+    const { inputs } = deploy(project, withKeys("env_file: .env"));
+    assert.doesNotMatch(JSON.stringify(inputs), /private/);
+  });
+
+  it("causes a warning if a checkout without the file needs it", () => {
+    const clone = { ...project, files: {} };
+    const warningsOf = (inputs: InputsJson) =>
+      checkoutNotes(checkoutOf(clone), deploy(clone, inputs)).warnings.join();
+    assert.equal(warningsOf(deployed), "");
+    assert.match(warningsOf(withImport(deployed, "DATA=$UNUSED")), /no value for UNUSED/);
+  });
+});
+
 describe("imports after a deploy", () => {
   const name = fc.constantFrom(..."ABCDe");
   const reference = fc.oneof(
@@ -102,7 +139,10 @@ describe("imports after a deploy", () => {
   const text = fc.array(line, { maxLength: 4 }).map((lines) => lines.join(""));
   const projects = fc.record({
     keys: fc.constantFrom("environment: [A=$A]", "env_file: .env", "env_file: a.env"),
-    files: fc.record({ ".env": text, "a.env": text }),
+    files: fc.record(
+      { ".env": text, "a.env": text, "prod.env": text },
+      { requiredKeys: [".env", "a.env"] },
+    ),
   });
   const imports = fc.array(fc.tuple(text, fc.constantFrom(".env", "a.env")), { maxLength: 3 });
 
@@ -114,7 +154,8 @@ describe("imports after a deploy", () => {
           const to = withImport(from, imported, path);
           const result = change(from, to);
           const next = deploy(drawn, to);
-          if ("blocker" in result) assert.notEqual(drawn.keys, "env_file: .env");
+          if ("blocker" in result)
+            assert.ok(drawn.keys !== "env_file: .env" || drawn.files["prod.env"]);
           else assert.deepEqual(environmentOf(result.after), environmentOf(next.model));
           from = "blocker" in result ? next.inputs : to;
         }
