@@ -8,8 +8,13 @@ const unsetComment = " # removed by skep env unset";
  * The kinds: "dotenv" is the merged interpolation input (`.env` or all `--env-file`s), "dotenv-part" is one of several
  * `--env-file`s, and "env" is any other env file, such as a service's `env_file`.
  */
-export function isEnvFile({ Kind }: InputFileJson): boolean {
-  return Kind.startsWith("dotenv") || Kind === "env";
+export function isEnvFile(file: InputFileJson): boolean {
+  return isDotenvFile(file) || file.Kind === "env";
+}
+
+/** Whether the file interpolates the compose files, as `.env` and `--env-file`s do. */
+export function isDotenvFile({ Kind }: Pick<InputFileJson, "Kind">): boolean {
+  return Kind.startsWith("dotenv");
 }
 
 /** The recorded env files (`.env` or `--env-file`) that were used to interpolate the compose files, in order. */

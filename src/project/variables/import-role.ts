@@ -1,6 +1,7 @@
 import { basename } from "node:path";
 import type { ImportedFileJson } from "../../api/wire/variables.ts";
 import { invalidArgument } from "../../base/errors.ts";
+import { isDotenvFile } from "./env-texts.ts";
 
 /**
  * Identifies an env file by its kind and its path in the project. A "dotenv" file interpolates the compose files. An
@@ -23,7 +24,7 @@ export function roleOf(path: string, known: readonly FileRole[], isExplicit: boo
     );
   const [Path] = found;
   if (Path === undefined) return { Kind: "values", Path: "" };
-  const dotenvs = known.filter(({ Kind }) => Kind.startsWith("dotenv"));
+  const dotenvs = known.filter(isDotenvFile);
   const isDotenv =
     dotenvs.length > 0 ? dotenvs.some((dotenv) => dotenv.Path === Path) : Path === ".env";
   return { Kind: isDotenv ? "dotenv" : "env", Path };

@@ -8,7 +8,7 @@ import type { UpContext } from "../semantics/draft.ts";
 import { isEnvFile, valuesIn } from "./env-texts.ts";
 import { differingFiles, inferFiles } from "./older-versions/infer-files.ts";
 import { type LoadedProject, type ProjectSource, publicNames, readInputs } from "./read-inputs.ts";
-import { dotenvsToRecord, restoredDotenvs } from "./record-dotenvs.ts";
+import { dotenvsToRecord, type FindPrevious, restoredDotenvs } from "./record-dotenvs.ts";
 import { overridesOf, storedDotenvs, storedNames, storedNamesAt } from "./stored-files.ts";
 
 /** Larger compose files are not recorded in the release, so `skep env` cannot apply changes without a checkout. */
@@ -144,8 +144,6 @@ export function readCheckout(
     unknown,
   };
 }
-
-type FindPrevious = (kind: string, path: string) => InputFileJson | undefined;
 
 // The env files to record in the release. The `Owner` of each is the checkout that last changed its values.
 function withOwners(

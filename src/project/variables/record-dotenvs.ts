@@ -7,6 +7,9 @@ import type { LoadedProject, ProjectSource } from "./read-inputs.ts";
 
 type DotenvSource = Pick<ProjectSource, "folder" | "envFiles"> & { readonly lacksDotenv: boolean };
 
+/** Looks up a file that the last deploy recorded. */
+export type FindPrevious = (kind: string, path: string) => InputFileJson | undefined;
+
 interface RecordedDotenvs {
   /** All files merged into one, or empty if the project has none. */
   readonly merged: readonly InputFileJson[];
@@ -16,12 +19,12 @@ interface RecordedDotenvs {
 
 /**
  * What a deploy records of `.env` or its `--env-file`s. Unused lines may hold personal credentials, so only their names
- * leave the checkout. `findPrevious` returns a file that the last deploy recorded.
+ * leave the checkout.
  */
 export function dotenvsToRecord(
   { folder, lacksDotenv, envFiles: localFiles }: DotenvSource,
   { referenced, envFiles }: LoadedProject,
-  findPrevious: (kind: string, path: string) => InputFileJson | undefined,
+  findPrevious: FindPrevious,
 ): RecordedDotenvs {
   // Keep recorded variables too, so that a deploy from an older commit does not drop a newer variable.
   const recorded = valuesIn(findPrevious("dotenv", "")?.Text ?? "");
@@ -29,7 +32,7 @@ export function dotenvsToRecord(
     referenced.has(name) || recorded.has(name) || name.startsWith("COMPOSE_");
   const record = (Kind: string, sources: readonly ComposeSource[]): InputFileJson => {
     const Path = relative(folder, sources.at(-1)?.file ?? join(folder, ".env"));
-    // `sources` include the imported lines, whose values the cluster already has.
+    // Take the names from the local files: `sources` also have the imported lines, whose values the cluster knows.
     const originals = localFiles.filter((local) => sources.some(({ file }) => file === local.file));
     const defined = lacksDotenv
       ? (findPrevious(Kind, Path)?.OmittedNames ?? [])
@@ -48,8 +51,8 @@ export function dotenvsToRecord(
 }
 
 /**
- * Like `dotenvsOf`, but restores the omitted lines of a file that a service lists under `env_file`, since such a file is
- * also recorded in full.
+ * The recorded `.env` or `--env-file`s, in order. A file that a service lists under `env_file` is also recorded in full,
+ * so its omitted lines are restored from that copy.
  */
 export function restoredDotenvs(files: readonly InputFileJson[]): InputFileJson[] {
   return dotenvsOf(files).map((dotenv) => {

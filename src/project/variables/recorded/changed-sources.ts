@@ -7,7 +7,7 @@ import { groupBy } from "../../../base/lists.ts";
 import { shellWord } from "../../../base/shell-word.ts";
 import { scopedName } from "../../names.ts";
 import { abbreviateNames, type Finding } from "../../undo-checks/finding.ts";
-import { dotenvsOf, valuesIn, withoutNames } from "../env-texts.ts";
+import { dotenvsOf, isDotenvFile, valuesIn, withoutNames } from "../env-texts.ts";
 import { overridesOf } from "../stored-files.ts";
 import type { BuildOutcome, Redeploy } from "./build-records.ts";
 import { secretVariables } from "./build-records.ts";
@@ -175,7 +175,7 @@ function withValue(inputs: InputsJson, name: string, value: string | undefined):
   const { [name]: _, ...Shell } = inputs.Shell;
   if (value !== undefined) return { ...inputs, Shell: { ...Shell, [name]: value } };
   const Files = inputs.Files.map((file) =>
-    file.Kind.startsWith("dotenv") ? { ...file, Text: withoutNames(file.Text, [name]) } : file,
+    isDotenvFile(file) ? { ...file, Text: withoutNames(file.Text, [name]) } : file,
   );
   return { ...inputs, Shell, Files };
 }

@@ -10,7 +10,7 @@ import { problemLine } from "../../problems.ts";
 import type { StackModel } from "../../schema/stack-model.ts";
 import type { UpContext } from "../../semantics/draft.ts";
 import { differingNames } from "../changed-inputs.ts";
-import { envText } from "../env-texts.ts";
+import { envText, isDotenvFile } from "../env-texts.ts";
 import type { LoadedProject } from "../read-inputs.ts";
 import { restoredDotenvs } from "../record-dotenvs.ts";
 import { overridesOf } from "../stored-files.ts";
@@ -137,7 +137,7 @@ function neededFromCheckout(
     ...file,
     Text: envText(unknownIn(file).map((name) => [name, hiddenValue])) + file.Text,
   }));
-  const otherFiles = inputs.Files.filter(({ Kind }) => !Kind.startsWith("dotenv"));
+  const otherFiles = inputs.Files.filter((file) => !isDotenvFile(file));
   const probe = replay({ ...inputs, Files: [...otherFiles, ...withDummies] }, context);
   const textsOf = ({ model }: LoadedProject) =>
     objectTexts(groupModel(context.stack, services, model));
