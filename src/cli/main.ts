@@ -78,6 +78,7 @@ function openSession(endpoint: Endpoint, interrupted: AbortSignal): Session {
     client,
     print: (text, isRaw) => void process.stdout.write(`${isRaw ? text : escapeOutput(text)}\n`),
     warn,
+    note: (text) => void process.stderr.write(`${escapeOutput(text)}\n`),
     terminal: process.stdout.isTTY === true,
     columns: process.stdout.columns || 80, // It is 0 on terminals without a size.
     interrupted,

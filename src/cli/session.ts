@@ -13,6 +13,8 @@ export interface Session {
   print(text: string, isRaw?: boolean): void;
   /** Writes a line to standard error. */
   warn(text: string): void;
+  /** Writes an explanation to standard error, where it does not disturb scripts that read the result. */
+  readonly note?: (text: string) => void;
   /** Whether standard output is a terminal, on which progress can be redrawn. */
   readonly terminal: boolean;
   /** Width of the terminal. Redrawn lines must not be longer, or they would wrap. */

@@ -48,6 +48,16 @@ export function updateReasonOf({
   return updateStatus ? updateReasonFromText(updateStatus.message) : undefined;
 }
 
+/**
+ * The update state that clients see. An abandoned rollback has not completed, so it stays paused for them, as it would
+ * in Swarm. For the orchestrator it is over, since the service has returned to the spec that ran.
+ */
+export function shownUpdateState(service: Pick<Service, "updateStatus">): UpdateState {
+  const state = service.updateStatus?.state ?? "UPDATE_NONE";
+  const isAbandoned = updateReasonOf(service)?.kind === "rollback-failed";
+  return state === "ROLLBACK_COMPLETED" && isAbandoned ? "ROLLBACK_PAUSED" : state;
+}
+
 export const userRequestReason: UpdateReasonInfo = { kind: "on-request", taskId: "", detail: "" };
 
 /** A state with its reason, and with the message that Docker's clients and older managers need. */

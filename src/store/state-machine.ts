@@ -8,6 +8,7 @@ import { detachBytes } from "./detach-bytes.ts";
 import { LiveView } from "./live-view.ts";
 import { type ObjectOf, type StoreEvent, type TableName, tableNames } from "./objects.ts";
 import { asWhole } from "./release-patch.ts";
+import { addStoredSpecs } from "./revision-specs.ts";
 import { shareParts } from "./share-parts.ts";
 import { shareWithOthers } from "./share-with-others.ts";
 import { SharingCodec } from "./sharing-codec.ts";
@@ -79,7 +80,9 @@ export class StoreStateMachine {
     // All objects of the entry share one version and time.
     const stamp = { version: { index: entry.index }, now: toTimestamp(proposedAtMs) };
     const view = this.view();
-    const events = changes.map((change) => this.#make(asWhole(change, view), stamp));
+    const events = changes.map((change) =>
+      this.#make(addStoredSpecs(asWhole(change, view), view), stamp),
+    );
     this.#listener.onEvents(events, entry.index, false);
     return entry.index;
   }

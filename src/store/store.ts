@@ -5,6 +5,7 @@ import type { Logger } from "../base/log.ts";
 import { noStopwatch, type Stopwatch } from "../base/meter.ts";
 import type { StoreEvent } from "./objects.ts";
 import { asPatch } from "./release-patch.ts";
+import { omitStoredSpecs } from "./revision-specs.ts";
 import { StoreStateMachine } from "./state-machine.ts";
 import { encodeEntry, type StoreChange } from "./store-entry.ts";
 import type { StoreView, Transaction } from "./store-view.ts";
@@ -215,7 +216,7 @@ export class Store {
 
   #encode(changes: readonly StoreChange[]): Buffer {
     const view = this.view();
-    const logged = changes.map((change) => asPatch(change, view));
+    const logged = changes.map((change) => omitStoredSpecs(asPatch(change, view), view));
     return encodeEntry(
       logged,
       this.#deps.clock.now(),

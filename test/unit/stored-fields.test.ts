@@ -60,6 +60,9 @@ const rules: Record<string, Rule> = {
   "ReleaseStep.isNotBack": { ifLost: "a rollback without a number goes one release further back" },
   "ReleaseStep.keepsImage": { ifLost: "the failed deploy does not name the database" },
   "ReleaseStep.ranOtherSpec": { ifLost: "a diff says that the job has failed" },
+  "Service.revisionHistory": {
+    ifLost: "the history starts again from the current and previous spec",
+  },
   "Service.specHistory": { ifLost: "the previous spec counts as stable, as with 0.6.0" },
   "ReleaseStep.keepsTasks": { ifLost: "a diff does not say so, as with 0.5.0" },
   "Service.failingRoutes": { ifLost: "the problem is shown again after further errors" },

@@ -3,7 +3,7 @@ import {
   taskReasonFromTexts,
   updateReasonFromText,
 } from "../syntax/reasons/older-versions/from-texts.ts";
-import type { ServiceJson } from "./service.ts";
+import type { ServiceJson, UpdateStatusJson } from "./service.ts";
 import type { TaskJson } from "./task.ts";
 
 /** Why a task waits or was rejected. Falls back on parsing the status text of dockerd and older daemons. */
@@ -24,4 +24,19 @@ export function updateReason({ UpdateStatus }: ServiceJson): UpdateReasonInfo | 
   const { Reason, Message = "" } = UpdateStatus ?? {};
   if (Reason === undefined) return updateReasonFromText(Message);
   return { kind: Reason.Kind, taskId: Reason.TaskID, detail: Reason.Detail };
+}
+
+/** Whether an update or rollback is paused, and can be resumed. An abandoned rollback has the state of a paused one. */
+export function isUpdatePaused({ UpdateStatus, JobStatus }: ServiceJson): boolean {
+  const hasPausedState = UpdateStatus?.State?.endsWith("paused") === true;
+  // The API reports a permanently failed job as a paused update.
+  return hasPausedState && JobStatus === undefined && !isRollbackAbandoned({ UpdateStatus });
+}
+
+/** Whether the service has returned to the version that ran, because a rollback could not start its tasks. */
+export function isRollbackAbandoned(service: {
+  UpdateStatus?: UpdateStatusJson | undefined;
+}): boolean {
+  const { CompletedAt, Reason } = service.UpdateStatus ?? {};
+  return CompletedAt !== undefined && Reason?.Kind === "rollback-failed";
 }

@@ -227,8 +227,9 @@ export interface ServiceHealthJson {
 /** GET /services/{id}; `?status=true` adds ServiceStatus and Standing. */
 export interface ServiceJson extends ObjectJson {
   Spec: ServiceSpecJson;
+  /** The spec that a rollback results in. */
   PreviousSpec?: ServiceSpecJson;
-  /** The previous spec never worked, so no rollback returns to it. */
+  /** No earlier revision has worked, so a rollback is refused. `PreviousSpec` is then the last one that failed. */
   PreviousSpecFailed?: boolean;
   Endpoint: {
     Spec?: EndpointSpecJson;

@@ -13,15 +13,11 @@ import { addServiceForward } from "../relay/forward.ts";
 import { addServiceDebug } from "../relay/service-debug.ts";
 import { addServiceExec } from "../relay/service-exec.ts";
 import { addCreateFlags, addUpdateFlags, type ServiceFlags } from "../service/flags.ts";
+import { addServiceHistory } from "../service/history.ts";
 import { type ServiceLogOptions, showLogs } from "../service/logs.ts";
 import { addServiceRestart } from "../service/restart.ts";
-import {
-  changeService,
-  createService,
-  removeServices,
-  rollbackService,
-  scaleServices,
-} from "../service/write.ts";
+import { addServiceRollback, rollbackService } from "../service/rollback.ts";
+import { changeService, createService, removeServices, scaleServices } from "../service/write.ts";
 import {
   filterQuery,
   type ListingFlags,
@@ -65,12 +61,8 @@ export function addServiceCommands(program: Command, open: OpenSession): void {
     if (flags.rollback === true) await rollbackService(open(), name, flags);
     else await changeService(open(), name, flags);
   });
-  withChangeGuardFlags(service.command("rollback"))
-    .description("Restore the spec from before the last update")
-    .argument("<service>")
-    .option("-d, --detach", "do not wait until the service has converged")
-    .option("-q, --quiet", "do not show progress")
-    .action(async (name: string, flags: ServiceFlags) => rollbackService(open(), name, flags));
+  addServiceRollback(service, open);
+  addServiceHistory(service, open);
   withChangeGuardFlags(service.command("scale"))
     .description("Set the number of replicas")
     .argument("<service=replicas...>")

@@ -1,21 +1,22 @@
 import { stackLabel } from "../../api/syntax/stack-label.ts";
-import { compareSpecs } from "../../project/plan/compare-specs.ts";
-import { withCurrentReplicas } from "../../project/plan/plan-stack.ts";
-import { changeLine } from "../../project/plan/print-diff.ts";
+import { field } from "../../base/json-field.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
+import { rollbackChanges } from "../service/rollback-preview.ts";
 import { readMask } from "../stacks/stored-values.ts";
-import { textField } from "./fields.ts";
+import { countField, textField } from "./fields.ts";
 import type { JsonCall } from "./route.ts";
 
-/** The fields that a rollback of the service `id` would change, as `stack diff` prints them. */
+/** The fields that a rollback of the service `id` would change, as `stack diff` prints them. `to` names a revision. */
 export async function rollbackDiff({
   client,
   body,
 }: Pick<JsonCall, "client" | "body">): Promise<string> {
   const service = await client.services.inspect(textField(body, "id"));
-  const restored = withCurrentReplicas(service.PreviousSpec ?? service.Spec, service);
-  const networks = await client.networks.list();
-  const networkNameOf = (id: string) => networks.find(({ Id }) => Id === id)?.Name;
-  const diff = compareSpecs(service.Spec, restored, networkNameOf).map(changeLine).join("\n");
+  const to = field(body, "to") === undefined ? undefined : countField(body, "to");
+  const revisions = to === undefined ? [] : await client.services.revisions(service.ID);
+  const chosen = revisions.find((revision) => revision.Number === to);
+  if (to !== undefined && !chosen) throw new ApiError(404, `The service has no revision ${to}.`);
+  const diff = (await rollbackChanges(client, service, chosen)).join("\n");
   const stack = service.Spec.Labels[stackLabel];
   if (!stack) return diff;
   const redact = await readMask({ client }, stack);

@@ -2,8 +2,8 @@ import { hiddenValue, mayBePassword } from "../../api/syntax/diff-values.ts";
 import type { DryRunServiceJson } from "../../api/wire/dry-run.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import type { ObjectChange } from "../../project/plan/object-changes.ts";
+import type { ValueFlags } from "../output/redact-values.ts";
 import type { Session } from "../session.ts";
-import type { ValueFlags } from "./redact-values.ts";
 
 /** The session of a diff or a dry run. */
 export interface DiffSession extends Session {

@@ -3,10 +3,10 @@ import { compareSpecs, type FieldChange } from "../../project/plan/compare-specs
 import { changesBetween } from "../../project/plan/object-changes.ts";
 import { changeLine, newServiceLines, noReplacementLine } from "../../project/plan/print-diff.ts";
 import { manualChangeText } from "../../project/undo-checks/manual-changes.ts";
+import { redactCompose, type ValueFlags } from "../output/redact-values.ts";
 import { formatAge, parseTime } from "../output/units.ts";
 import type { Column } from "../text/list.ts";
 import { serviceSummary } from "./first-deploy.ts";
-import { redactCompose, type ValueFlags } from "./redact-values.ts";
 
 type NetworkNames = ReadonlyMap<string, string>;
 

@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import { isReleaseInProgress } from "../../api/wire/release.ts";
 import { changesBetween } from "../../project/plan/object-changes.ts";
 import { invalid } from "../../project/values/values.ts";
+import { redactDiff, type ValueFlags, withValueFlag } from "../output/redact-values.ts";
 import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { defaultStackHelp, stackAndReleases } from "../project/stack-and-services.ts";
 import { warnOfObsoleteTasks } from "../rollout/unconfirmed-stops.ts";
@@ -12,7 +13,6 @@ import { escapeControlInLines } from "../text/escape-control.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";
 import type { DiffSession } from "./diff-json.ts";
 import { followRelease } from "./follow-release.ts";
-import { redactDiff, type ValueFlags, withValueFlag } from "./redact-values.ts";
 import {
   historyColumns,
   historyRows,

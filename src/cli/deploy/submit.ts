@@ -23,13 +23,13 @@ import { guardedWrite, reviewed, unreviewed } from "../guard/guarded-writes.ts";
 import { reviewFindings } from "../guard/review-findings.ts";
 import { mayAsk } from "../input/confirm.ts";
 import { jsonOption } from "../output/json-option.ts";
+import { redactDiff, type ValueFlags, withValueFlag } from "../output/redact-values.ts";
 import { reportUncheckedImages } from "../plan/unchecked-images.ts";
 import type { Session, WaitFlags } from "../session.ts";
 import { withDelegatedLogins } from "../stacks/delegate-logins.ts";
 import { createRelease } from "../stacks/release-calls.ts";
 import type { DiffSession } from "./diff-json.ts";
 import { followRelease } from "./follow-release.ts";
-import { redactDiff, type ValueFlags, withValueFlag } from "./redact-values.ts";
 import { changesText } from "./release-texts.ts";
 import { reportServing, type ServingCheckOptions } from "./serving.ts";
 

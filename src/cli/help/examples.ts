@@ -128,7 +128,8 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     "skep service update --env-add LOG=debug --publish-rm 80 --publish-add 8081:80 web",
     "skep service update --rollback web",
   ],
-  "service rollback": ["skep service rollback web"],
+  "service rollback": ["skep service rollback web", "skep service rollback --to 3 web"],
+  "service history": ["skep service history web", "skep service history --format json web"],
   "service scale": ["skep service scale web=5 api=2"],
   "service rm": ["skep service rm web api"],
   "service run": [

@@ -1,6 +1,7 @@
 import { autoscaleLabel } from "../../api/syntax/autoscale/policy.ts";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { describeStorage } from "../../api/syntax/storage-path.ts";
+import { isUpdatePaused } from "../../api/wire/reasons.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
@@ -156,15 +157,17 @@ async function putService(
   }
   // An update without changes is needed to send new registry credentials to the nodes.
   const sendsCredentials = Object.keys(headers).length > 0;
-  if (changes.length === 0 && !runsAgain && !sendsCredentials) {
+  if (!changesService(step) && !sendsCredentials) {
     if (current.Stopped) await session.client.services.start(current.ID);
     session.print(current.Stopped ? `Starting service ${name}` : `Service ${name} is up to date`);
     return current.ID;
   }
+  const verb =
+    changes.length === 0 && isUpdatePaused(current) ? "Resuming the update of" : "Updating";
   session.print(
     runsAgain
       ? `Running service ${name} again, because it has failed`
-      : `Updating service ${name} (id: ${current.ID})`,
+      : `${verb} service ${name} (id: ${current.ID})`,
   );
   const body = withExplicitHostIps(specToSend(step), current.Spec);
   const { Warnings } = await session.client.services.update(current.ID, body, {

@@ -1,5 +1,5 @@
 import type { NodeJson } from "../../api/wire/node.ts";
-import { taskReason } from "../../api/wire/reasons.ts";
+import { isRollbackAbandoned, taskReason } from "../../api/wire/reasons.ts";
 import { hasSlots, type ServiceJson, type ServiceSpecJson } from "../../api/wire/service.ts";
 import type { TaskJson, TaskStateJson } from "../../api/wire/task.ts";
 
@@ -126,7 +126,8 @@ export function newestBySlot(service: ServiceJson, tasks: TaskJson[]): Map<strin
 
 /** Whether no update is in progress. */
 export function isSettled({ UpdateStatus }: ServiceJson): boolean {
-  return [undefined, "completed", "rollback_completed"].includes(UpdateStatus?.State);
+  const hasEnded = [undefined, "completed", "rollback_completed"].includes(UpdateStatus?.State);
+  return hasEnded || isRollbackAbandoned({ UpdateStatus });
 }
 
 export function hasEnded({ Status: { State = "new" } }: TaskJson): boolean {

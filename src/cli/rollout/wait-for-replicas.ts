@@ -1,4 +1,4 @@
-import { updateReason } from "../../api/wire/reasons.ts";
+import { isUpdatePaused, updateReason } from "../../api/wire/reasons.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { Progress } from "../output/progress.ts";
@@ -14,8 +14,9 @@ const pollMs = 200;
 
 /** Whether the service's update is paused, or waits for its canary. */
 export function isUpdateHeld(service: ServiceJson): boolean {
-  const isPaused = service.UpdateStatus?.State?.endsWith("paused") === true;
-  return !service.JobStatus && (isPaused || updateReason(service)?.kind === "canary");
+  return (
+    isUpdatePaused(service) || (!service.JobStatus && updateReason(service)?.kind === "canary")
+  );
 }
 
 /**

@@ -2,7 +2,6 @@ import { routesLabel } from "../../api/syntax/service-labels.ts";
 import { resolveHeader } from "../../api/wire/resolve-header.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { defined } from "../../base/defined.ts";
-import { invalidArgument } from "../../base/errors.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import type { RequestExtras } from "../../client/routes/caller.ts";
 import { invalid, parseCount } from "../../project/values/values.ts";
@@ -16,7 +15,6 @@ import { isUpdateHeld, tasksInSlots, waitForAddedReplicas } from "../rollout/wai
 import type { Session } from "../session.ts";
 import { forEachName } from "../session.ts";
 import { specOfFlags } from "./create-spec.ts";
-import { kebabCase } from "./field-flags.ts";
 import {
   configReference,
   type FileReferences,
@@ -91,57 +89,6 @@ export async function changeService(
     const { quiet = false, force = false } = flags;
     await waitForService(session, service.ID, { quiet, force });
   }
-}
-
-/** Runs `service rollback` and `service update --rollback`. */
-export async function rollbackService(
-  session: Session,
-  name: string,
-  flags: ServiceFlags,
-): Promise<void> {
-  checkRollback(flags);
-  const service = await session.client.services.inspect(name);
-  const { Warnings } = await guardedWrite(
-    session,
-    flags,
-    (extras) =>
-      session.client.services.update(service.ID, service.Spec, {
-        ...extras,
-        version: service.Version.Index,
-        rollback: "previous",
-      }),
-    { noun: "rollback" },
-  );
-  for (const warning of Warnings ?? []) session.warn(warning);
-  session.print(name);
-  if (flags.detach !== true) {
-    await waitForService(session, service.ID, { quiet: flags.quiet ?? false, rollback: true });
-  }
-}
-
-const onByDefault = { resolveImage: true, healthcheck: true };
-
-// A rollback restores the previous spec unchanged, so it cannot be combined with other flags.
-function checkRollback(flags: ServiceFlags): void {
-  const allowedFlags = [
-    "rollback",
-    "detach",
-    "quiet",
-    "yes",
-    "onUndo",
-    "projectName",
-    "file",
-    "envFile",
-    "projectDirectory",
-  ];
-  // Commander sets flags that have a `--no-…` form to true when they are not given.
-  const otherFlags = Object.entries(flags).filter(
-    ([key, value]) => !allowedFlags.includes(key) && !(value === true && key in onByDefault),
-  );
-  const [[key, value] = []] = otherFlags;
-  if (key === undefined) return;
-  const flag = `--${value === false ? "no-" : ""}${kebabCase(key)}`;
-  throw invalidArgument(`other flags may not be combined with --rollback: omit ${flag}`);
 }
 
 /** Runs `service scale`, such as `service scale web=3 api=2`. */

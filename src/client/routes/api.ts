@@ -29,6 +29,7 @@ import type {
 import type * as release from "../../api/wire/release.ts";
 import type { DelegatedLoginsJson } from "../../api/wire/release.ts";
 import type * as body from "../../api/wire/requests.ts";
+import type { RevisionJson } from "../../api/wire/revision.ts";
 import type { MaintenanceJson, RouteListJson, RouteTopJson } from "../../api/wire/route.ts";
 import type { SecretJson } from "../../api/wire/secret.ts";
 import type * as service from "../../api/wire/service.ts";
@@ -147,6 +148,7 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     start: this.at("/services/{id}/start").post<void>,
     run: this.at("/services/{id}/run").send<Created, body.RunJson>,
     logs: this.at("/services/{id}/logs").getStream<Stream, LogQuery>,
+    revisions: this.at("/services/{id}/revisions").get<RevisionJson[]>,
     failures: this.at("/services/{id}/failures").get<problem.FailureJson[]>,
     metrics: this.at("/services/{id}/metrics").get<MetricsHistoryJson, Strings<"seconds">>,
     dryRun: this.at("/services/dry-run").send<DryRunResponseJson, body.DryRunJson>,
@@ -292,7 +294,7 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
 
 /** Identifies an object by kind and ID, for calls such as `api[kind].logs(id)`. */
 export type Ref<Kind> = { readonly kind: Kind; readonly id: string };
-export type UpdateQuery = Versioned & { registryAuthFrom: "spec"; rollback: "previous" };
+export type UpdateQuery = Versioned & { registryAuthFrom: "spec"; rollback: "previous" | number };
 export type LogQuery = Period & {
   tail: string | number;
   service: readonly string[];

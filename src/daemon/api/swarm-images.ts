@@ -1,6 +1,10 @@
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
-import { ClusterImageInventory } from "../../platform/manager/images/image-inventory.ts";
+import { savedImagesOf } from "../../platform/manager/data/repository/image-snapshots.ts";
+import {
+  ClusterImageInventory,
+  inventoryNameOf,
+} from "../../platform/manager/images/image-inventory.ts";
 import { resolveTag } from "../../platform/manager/images/resolve-tag.ts";
 import type { SwarmBuiltImage, SwarmImages } from "../../rest/backend/swarm-images.ts";
 import type { NodeRunner } from "../cluster/node-runner.ts";
@@ -11,6 +15,16 @@ type Member = Pick<NodeRunner, "manager" | "worker">;
 export function swarmImages(member: () => Member | undefined, clock: Clock): SwarmImages {
   return {
     resolve: (reference) => resolve(member(), reference, clock),
+    has(reference) {
+      const view = member()?.manager()?.store.view();
+      if (view === undefined) return false;
+      const name = inventoryNameOf(reference);
+      const isSaved = savedImagesOf(view).some(
+        (image) =>
+          image.state !== "IMAGE_LOST" && (image.id === name || image.reference === reference),
+      );
+      return isSaved || new ClusterImageInventory().find(view.all("node"), name).length > 0;
+    },
     /** Asks whether a service still needs this node's copy of an image that is about to be removed. */
     async release(id, isNamed = false) {
       const worker = member()?.worker();

@@ -1,5 +1,6 @@
 import { withAddress } from "../../api/syntax/port-addresses/address-text.ts";
 import { routesIn, scheduleIn } from "../../api/syntax/service-labels.ts";
+import { isSettled } from "../../cli/rollout/evaluate-service.ts";
 import { Problems } from "../components/problems.tsx";
 import { useServiceHealth } from "../state/use-problems.ts";
 import { usePeriod } from "../time/use-range.ts";
@@ -17,6 +18,7 @@ import { TaskTerminal } from "../terminal/task-terminal.tsx";
 import { VolumesCard } from "../volumes/volumes-page.tsx";
 import { Failures } from "./failures.tsx";
 import { ChangeImage, Restart } from "./replace-tasks.tsx";
+import { Revisions } from "./revisions.tsx";
 import { Autoscaling, ScaleButtons } from "./scaling.tsx";
 import { ServiceHistory } from "./service-history.tsx";
 import { Settings } from "./settings.tsx";
@@ -69,7 +71,7 @@ interface Props {
 }
 
 function Service({ service, taskId, hasTerminal }: Props) {
-  const { ID, Spec, UpdateStatus } = service;
+  const { ID, Spec } = service;
   const [warnings, setWarnings] = useState<readonly string[]>([]);
   usePeriodicRerender();
   const period = usePeriod();
@@ -83,7 +85,7 @@ function Service({ service, taskId, hasTerminal }: Props) {
   const volumes = Spec.TaskTemplate.ContainerSpec?.Mounts?.map(({ Source }) => Source) ?? [];
   // The objects whose problems are shown: the service, its volumes and its nodes.
   const related = new Set([ID, ...volumes, ...rows.map((row) => row.task.NodeID)].filter(Boolean));
-  const hasUnfinishedUpdate = UpdateStatus?.State?.endsWith("completed") === false;
+  const hasUnfinishedUpdate = !isSettled(service);
   const actions = (
     <>
       <ChangeImage service={service} onWarnings={setWarnings} />
@@ -110,6 +112,7 @@ function Service({ service, taskId, hasTerminal }: Props) {
       {service.Autoscale && <Autoscaling {...service.Autoscale} />}
       <Tasks rows={rows} selected={selected} />
       <Failures service={service} />
+      <Revisions service={service} onWarnings={setWarnings} />
       {Spec.TaskTemplate.ContainerSpec?.Mounts && <VolumesCard of="service" name={Spec.Name} />}
       <ServiceHistory
         name={Spec.Name}

@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import { updateReason } from "../../api/wire/reasons.ts";
+import { isUpdatePaused, updateReason } from "../../api/wire/reasons.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { api } from "../api/daemon.ts";
 import { Dialog } from "../components/dialog.tsx";
@@ -53,16 +53,17 @@ export function UpdateProgress({ service }: Props) {
 }
 
 /** Warns that a change will resume a paused update. Belongs in every change dialog except scaling. */
-export function PausedWarning({ service: { UpdateStatus } }: Props) {
-  if (!UpdateStatus?.State?.endsWith("paused")) return null;
+export function PausedWarning({ service }: Props) {
+  if (!isUpdatePaused(service)) return null;
   return <p class="notice busy">This change resumes the paused update.</p>;
 }
 
-/** Shows what a rollback would change, and then starts it. */
+/** Shows what a rollback would change, and then starts it. `to` chooses a revision in place of the default target. */
 export function RollBack({
   service,
+  to,
   onWarnings,
-}: Props & { readonly onWarnings: (texts: string[]) => void }) {
+}: Props & { readonly to?: number; readonly onWarnings: (texts: string[]) => void }) {
   const [specAtOpen, setSpecAtOpen] = useState<string>();
   // A second rollback undoes the first, and the cluster may have rolled back by itself while the dialog was open.
   const requireUnchanged = (spec: ServiceSpecJson): ServiceSpecJson => {
@@ -70,20 +71,20 @@ export function RollBack({
     throw new Error("The service has changed meanwhile. Close this dialog, and look at it again.");
   };
   const action = () =>
-    changeService(service.ID, requireUnchanged, { rollback: "previous" }).then(onWarnings);
+    changeService(service.ID, requireUnchanged, { rollback: to ?? "previous" }).then(onWarnings);
   return (
     <>
       <button type="button" onClick={() => setSpecAtOpen(JSON.stringify(service.Spec))}>
-        Roll back
+        {to === undefined ? "Roll back" : `Restore ${to}`}
       </button>
       {specAtOpen && (
         <Dialog
-          title={`Roll back ${service.Spec.Name}`}
+          title={`Roll back ${service.Spec.Name}${to === undefined ? "" : ` to revision ${to}`}`}
           submit={{ label: "Roll back", action }}
           onClose={() => setSpecAtOpen(undefined)}
         >
           <p>A rollback makes these changes:</p>
-          <LoadedDiff path="/console/rollback-diff" query={{ id: service.ID }} />
+          <LoadedDiff path="/console/rollback-diff" query={{ id: service.ID, to }} />
         </Dialog>
       )}
     </>

@@ -3,7 +3,7 @@ import { pressureTitle } from "../../api/syntax/node-pressure.ts";
 import { isPull } from "../../api/syntax/reasons/kinds.ts";
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
-import { taskReason } from "../../api/wire/reasons.ts";
+import { isUpdatePaused, taskReason } from "../../api/wire/reasons.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { currentRunOf, evaluateService, newestBySlot } from "../../cli/rollout/evaluate-service.ts";
@@ -61,7 +61,8 @@ export function serviceHealth(service: ServiceJson, tasks: Cluster["tasks"]): He
   // The API reports a permanently failed job as a paused update, so ignore the update status of jobs.
   const update = JobStatus === undefined ? UpdateStatus?.State : undefined;
   if (update === "paused") return { tone: "bad", text: "update paused" };
-  if (update === "rollback_paused") return { tone: "bad", text: "rollback paused" };
+  if (update === "rollback_paused" && isUpdatePaused(service))
+    return { tone: "bad", text: "rollback paused" };
   if (update === "updating") return { tone: "busy", text: "updating" };
   if (update === "rollback_started") return { tone: "busy", text: "rolling back" };
   const { state: text, hasFault } = evaluateService(service);

@@ -1,12 +1,15 @@
 import { familyOf } from "../../base/cidr.ts";
+import type { Endpoint } from "../../gen/skep/Endpoint.ts";
 import type { Network } from "../../gen/skep/Network.ts";
 import type { NetworkAttachment } from "../../gen/skep/NetworkAttachment.ts";
+import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { needsOfNetwork } from "../../model/features/uses.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
 import { isOverlay } from "../../model/networks/network-drivers.ts";
 import { routesOf } from "../../model/routes/service-routes.ts";
+import { sameEndpoint } from "../../model/specs/same-specs.ts";
 import { atLeast } from "../../model/task-state.ts";
 import type { AllocationOutcome, AllocationRefusal } from "./allocate-network.ts";
 import {
@@ -66,10 +69,32 @@ export function allocateAttachments(
     if (refused !== undefined) return refused;
   }
   const hasRoutes = routesOf(task.serviceAnnotations?.labels).length > 0;
-  if (hasRoutes || (service !== undefined && usesIngress(service))) {
+  const hasOwnPorts = task.endpoint?.spec?.ports.some(
+    ({ publishMode }) => publishMode === "INGRESS",
+  );
+  if (hasRoutes || hasOwnPorts || (service !== undefined && usesIngress(service))) {
     if (networks.ingress === undefined) return { refused: "there is no ingress network" };
     const refused = attach(networks.ingress, []);
     if (refused !== undefined) return refused;
   }
   return { granted: attachments };
+}
+
+/**
+ * The endpoint of a new task: that of its service, unless the task has an earlier revision and brings that revision's
+ * ports. An ingress port without a fixed number has the number that the service publishes for its target port.
+ */
+export function endpointOfTask({ endpoint: own }: Task, ofService: Endpoint): Endpoint {
+  if (own === null || sameEndpoint(own.spec, ofService.spec)) return ofService;
+  const requested = own.spec?.ports ?? [];
+  const ports = requested.flatMap((port) => {
+    if (port.publishMode !== "INGRESS" || port.publishedPort !== 0) return port;
+    const isSameTarget = (other: PortConfig) =>
+      other.publishMode === "INGRESS" &&
+      other.targetPort === port.targetPort &&
+      other.protocol === port.protocol;
+    return [...ofService.ports, ...own.ports].find(isSameTarget) ?? [];
+  });
+  // If a number is no longer known, the task takes the service's ports. A rollback then replaces it.
+  return ports.length === requested.length ? { ...ofService, spec: own.spec, ports } : ofService;
 }

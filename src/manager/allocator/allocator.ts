@@ -8,7 +8,7 @@ import { isOverlay } from "../../model/networks/network-drivers.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { type AllocationRefusal, allocateNetwork, isAllocated } from "./allocate-network.ts";
 import { allocateEndpoint, ingressFullMessage, usesIngress } from "./allocate-service.ts";
-import { allocateAttachments, awaitsAllocation } from "./allocate-task.ts";
+import { allocateAttachments, awaitsAllocation, endpointOfTask } from "./allocate-task.ts";
 import { allocationsIn } from "./allocations.ts";
 import { Ledger } from "./ledger.ts";
 import { PassNetworks } from "./pass-networks.ts";
@@ -287,7 +287,8 @@ export class Allocator {
         }
         continue;
       }
-      const endpoint = endpoints.get(task.serviceId) ?? service?.endpoint ?? null;
+      const serviceEndpoint = endpoints.get(task.serviceId) ?? service?.endpoint ?? null;
+      const endpoint = serviceEndpoint && endpointOfTask(task, serviceEndpoint);
       grants.push({ kind: "task", id, attachments: outcome.granted, endpoint });
     }
     return grants;

@@ -8,6 +8,7 @@ import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { UpdateServiceRequest } from "../../gen/skep/UpdateServiceRequest.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import type { FileObject, FileSpec, FileTable } from "../common/file-references.ts";
+import type { Authorship } from "../orchestrator/revisions/next-history.ts";
 /**
  * The service fields that `Admission.record` may read. `isReleased` is set if a stack deploy wrote the service, and
  * `kept` holds the managed volumes and hostnames that its slots retain across tasks.
@@ -21,8 +22,8 @@ export type WrittenService = Pick<Service, "id" | "spec" | "isReleased" | "kept"
 export interface Admission {
   // Hooks for direct API requests only. They do not run for releases (stack deploys and rollbacks).
 
-  /** `requested` is null for a rollback. Returns warnings. */
-  beforeRequest?(tx: Transaction, requested: ServiceSpec | null, stored?: Service): string[];
+  /** For a rollback, `requested` is the spec that it restores. Returns warnings. */
+  beforeRequest?(tx: Transaction, requested: ServiceSpec, before: PriorServiceState): string[];
   afterCreate?(tx: Transaction, id: string, request: CreateServiceRequest): void;
   afterUpdate?(
     tx: Transaction,
@@ -80,7 +81,6 @@ export interface ChangedFile {
   readonly content?: ContentOutcome;
 }
 
-export interface WriteContext {
+export interface WriteContext extends Authorship {
   readonly admissions: readonly Admission[];
-  readonly nowMs: number;
 }

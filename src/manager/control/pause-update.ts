@@ -5,7 +5,7 @@ import { updateReasonOf, updateState, userRequestReason } from "../../model/reas
 import { specHistoryOf } from "../../model/specs/spec-history.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { resolve } from "../common/resolve.ts";
-import { isPaused, isRollback, isUpdating } from "../orchestrator/update-status.ts";
+import { hasHealed, isPaused, isRollback, isUpdating } from "../orchestrator/update-status.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 
 /** The control method that pauses and resumes updates and rollbacks. */
@@ -28,6 +28,13 @@ export function nextUpdateStatus(service: Service, paused: boolean, nowMs: numbe
   const status = paused ? service.updateStatus : withoutCanary(service.updateStatus);
   if (status === null || !(isUpdating(service) || isPaused(service))) {
     const name = service.spec?.annotations?.name ?? service.id;
+    const kind = paused ? undefined : updateReasonOf(service)?.kind;
+    if (kind === "rollback-failed")
+      throw failedPrecondition(
+        `the rollback of service ${name} was abandoned; to try it again, run \`skep service rollback ${name}\``,
+      );
+    // The pause has healed, which a script that resumes it cannot foresee.
+    if (service.updateStatus && hasHealed(service)) return service.updateStatus;
     const missing = paused ? "update in progress to pause" : "paused update to resume";
     throw failedPrecondition(`service ${name} has no ${missing}`);
   }

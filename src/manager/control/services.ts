@@ -3,6 +3,11 @@ import { newId } from "../../base/ids.ts";
 import type { HandEdit } from "../../gen/skep/HandEdit.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import { isReplicated } from "../../model/service-mode.ts";
+import {
+  revisionHistoryOf,
+  revisionsWithSpecs,
+  withoutRevisionSpecs,
+} from "../../model/specs/revisions.ts";
 import { writtenVersionOf } from "../../model/specs/spec-history.ts";
 import { withStopped } from "../../model/stopped-service.ts";
 import { validateServiceSpec } from "../../model/validate/service.ts";
@@ -20,22 +25,27 @@ import { writeNewService, writeRemoval, writeRollback, writeUpdate } from "./wri
 /** Control methods for services. */
 export function serviceMethods(deps: ControlDeps) {
   const { store, readBarrier, clock, random, admissions = [] } = deps;
-  const context = () => ({ admissions, nowMs: clock.now() });
-  const writeResponse = (id: string, warnings: string[]) => ({
-    service: store.view().get("service", id) ?? null,
-    warnings,
-  });
+  const context = (author = "") => ({ admissions, nowMs: clock.now(), author });
+  const writeResponse = (id: string, warnings: string[]) => {
+    const service = store.view().get("service", id);
+    return { service: service ? withoutRevisionSpecs(service) : null, warnings };
+  };
   return {
-    async getService({ ref }) {
+    async getService({ ref, withRevisions }) {
       await readBarrier();
-      return { service: resolve(store.view(), "service", ref) };
+      const service = resolve(store.view(), "service", ref);
+      if (!withRevisions) return { service: withoutRevisionSpecs(service) };
+      const revisions = revisionsWithSpecs(service);
+      return {
+        service: { ...service, revisionHistory: { ...revisionHistoryOf(service), revisions } },
+      };
     },
     async listServices({ filters }) {
       await readBarrier();
       const services = [...store.view().all("service")].filter(
         (service) => !isPendingDelete(service) && matchesService(filters, service),
       );
-      return { services };
+      return { services: services.map(withoutRevisionSpecs) };
     },
     async createService(request) {
       const requested = required(request.spec, "the service's spec");
@@ -43,9 +53,9 @@ export function serviceMethods(deps: ControlDeps) {
       const id = newId(random);
       const warnings = await store.update((tx) => {
         const requestWarnings = admissions.flatMap(
-          (admission) => admission.beforeRequest?.(tx, requested) ?? [],
+          (admission) => admission.beforeRequest?.(tx, requested, {}) ?? [],
         );
-        const specWarnings = writeNewService(tx, id, requested, context());
+        const specWarnings = writeNewService(tx, id, requested, context(request.author));
         for (const admission of admissions) admission.afterCreate?.(tx, id, request);
         return [...requestWarnings, ...specWarnings];
       });
@@ -61,22 +71,23 @@ export function serviceMethods(deps: ControlDeps) {
           { ...service, specVersion: { index: writtenVersionOf(service) } },
           request.version,
         );
-        const { spec, warnings: rollbackWarnings } = requested
-          ? { spec: requested, warnings: [] }
-          : rollbackSpecOf(service);
+        const {
+          spec,
+          warnings: rollbackWarnings,
+          restores,
+        } = requested
+          ? { spec: requested, warnings: [], restores: 0 }
+          : rollbackSpecOf(service, request);
+        const before = { stored: service, isRollback: request.rollback };
         const requestWarnings = admissions.flatMap(
-          (admission) => admission.beforeRequest?.(tx, requested, service) ?? [],
+          (admission) => admission.beforeRequest?.(tx, spec, before) ?? [],
         );
+        const write = context(request.byHand?.user);
         // An update restarts a stopped service, because clients wait for the updated tasks to run.
         const started = withStopped(service, false, clock.now());
         const specWarnings = request.rollback
-          ? writeRollback(tx, started, spec, context())
-          : writeUpdate(
-              tx,
-              started,
-              { spec, registryAuthFrom: request.registryAuthFrom },
-              context(),
-            );
+          ? writeRollback(tx, started, spec, { ...write, restores })
+          : writeUpdate(tx, started, { spec, registryAuthFrom: request.registryAuthFrom }, write);
         for (const admission of admissions)
           admission.afterUpdate?.(tx, service, request, clock.now());
         if (service.stopped)

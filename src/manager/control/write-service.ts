@@ -12,12 +12,13 @@ import { differsOnlyInReplicas } from "../../model/specs/same-specs.ts";
 import { toTimestamp } from "../../model/time.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { requireServiceFeatures } from "../features/admit.ts";
+import { firstHistory } from "../orchestrator/revisions/next-history.ts";
 import {
   withRestoredSpec,
   withScaledSpec,
   withUpdatedSpec,
-} from "../orchestrator/stability/replace-spec.ts";
-import { assessSpec } from "../orchestrator/stability/spec-outcome.ts";
+} from "../orchestrator/revisions/replace-spec.ts";
+import { rolloutStateOf } from "../orchestrator/rollout-state.ts";
 import type {
   AdjustedSpec,
   Admission,
@@ -53,7 +54,8 @@ export function writeNewService(
     context,
   );
   // The store replaces a null `specVersion` with the version of this write.
-  tx.create("service", { id, spec, specVersion: null, jobStatus, ...origin, ...records });
+  const fields = { id, spec, specVersion: null, jobStatus, revisionHistory: firstHistory(context) };
+  tx.create("service", { ...fields, ...origin, ...records });
   return [...warnings, ...admissionWarnings, ...specWarnings(tx, spec)];
 }
 
@@ -73,18 +75,18 @@ export function writeUpdate(
   return [...warnings, ...storeUpdatedService(tx, updated, { stored, isRollback: false }, context)];
 }
 
-/** Rolls the service back to an earlier spec. */
+/** Rolls the service back to an earlier spec, which is that of the revision `context.restores` if that is given. */
 export function writeRollback(
   tx: Transaction,
   stored: Service,
   spec: ServiceSpec,
-  context: WriteContext,
+  context: WriteContext & { readonly restores?: number },
 ): string[] {
   const { nowMs } = context;
   const before = { stored, isRollback: true };
   checkReferences(tx, stored.spec?.annotations?.name ?? stored.id, spec);
   checkSpec(tx, stored.id, spec, before, context);
-  const restored = withRestoredSpec(stored, spec, assessSpec(tx, stored, nowMs), nowMs);
+  const restored = withRestoredSpec(stored, spec, rolloutStateOf(tx, stored, nowMs), context);
   return storeUpdatedService(
     tx,
     { ...restored, jobStatus: nextJobStatus(spec, stored, nowMs) },
@@ -183,14 +185,14 @@ function applyUpdate(
   const specWithAuth = withRegistryAuth(service, resolved, registryAuthFrom);
   const { spec, warnings } = applyAdjustments(tx, specWithAuth, context, service);
   const jobStatus = nextJobStatus(resolved, service, context.nowMs);
-  const current = assessSpec(tx, service, context.nowMs);
+  const current = rolloutStateOf(tx, service, context.nowMs);
   // Scaling during a rollout does not start a new update.
   if (current.isRollingOut && !restartsUpdate && differsOnlyInReplicas(service.spec, spec))
     return {
-      updated: withScaledSpec(service, spec),
+      updated: withScaledSpec(service, spec, current, context),
       warnings: [...warnings, ...pauseWarnings(service)],
     };
-  const updated = { ...withUpdatedSpec(service, spec, current, context.nowMs), jobStatus };
+  const updated = { ...withUpdatedSpec(service, spec, current, context), jobStatus };
   return { updated, warnings };
 }
 
@@ -202,7 +204,7 @@ function pauseWarnings({ spec, updateStatus }: Service): string[] {
   ];
 }
 
-// Objects that only the previous spec uses may have been removed, because only current specs protect them.
+// Objects that only an earlier revision uses may have been removed, because only current specs protect them.
 function checkReferences(tx: Transaction, name: string, previousSpec: ServiceSpec): void {
   try {
     resolveReferences(tx, previousSpec);

@@ -7,6 +7,7 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { WatchMessage } from "../../gen/skep/WatchMessage.ts";
 import { shownImageOf } from "../../model/images/followed-tag.ts";
 import { nameOf } from "../../model/object-name.ts";
+import { shownUpdateState } from "../../model/reasons.ts";
 import { timestampMs, toTimestamp } from "../../model/time.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
@@ -103,12 +104,29 @@ export function watchStore(
 
 function* describeEvents(events: Iterable<StoreEvent>, nowMs: number): Generator<WatchMessage> {
   for (const event of events) {
-    const message = onlyRecordsFailures(event) ? undefined : describeEvent(event, nowMs);
+    const isBookkeeping = onlyRecordsFailures(event) || onlyRecordsOutcome(event);
+    const message = isBookkeeping ? undefined : describeEvent(event, nowMs);
     if (message !== undefined) yield message;
     if (event.table === "service" && event.kind !== "remove" && event.object.failures) {
       yield* failureEvents(event.object, event.previous);
     }
   }
+}
+
+/** Whether the change only records the outcome of a rollout, which Docker's clients cannot see. */
+function onlyRecordsOutcome(event: StoreEvent): boolean {
+  if (event.table !== "service" || !event.previous) return false;
+  const { object, previous } = event;
+  const visibleFields = ({ spec, specVersion, updateStatus, stopped }: Service) => [
+    spec,
+    specVersion,
+    updateStatus,
+    stopped,
+  ];
+  return (
+    !isDeepStrictEqual(object.revisionHistory, previous.revisionHistory) &&
+    isDeepStrictEqual(visibleFields(object), visibleFields(previous))
+  );
 }
 
 /** Converts a change to an event of `docker events`; undefined for changes that it does not show. */
@@ -207,6 +225,6 @@ function serviceAttributes(service: Service): Record<string, string> {
   return {
     image: shownImageOf(service.spec?.task?.container),
     replicas: String(service.spec?.replicated?.replicas ?? ""),
-    updatestate: updateStates[service.updateStatus?.state ?? "UPDATE_NONE"],
+    updatestate: updateStates[shownUpdateState(service)],
   };
 }

@@ -1,6 +1,6 @@
 import type { Origin } from "../../gen/skep/Origin.ts";
+import type { RevisionOutcome } from "../../gen/skep/RevisionOutcome.ts";
 import type { Service } from "../../gen/skep/Service.ts";
-import type { SpecOutcome } from "../../gen/skep/SpecOutcome.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskState } from "../../gen/skep/TaskState.ts";
 import type { Trial } from "../../gen/skep/Trial.ts";
@@ -60,8 +60,8 @@ export type Action =
       /** The spec version that the decision was based on. The action is ignored when there is a newer one. */
       readonly specVersion: number;
       readonly status: UpdateStatus;
-      /** To be recorded for the spec of an update that has completed. */
-      readonly outcome?: SpecOutcome;
+      /** To be recorded for the current revision, when its update ends or fails. */
+      readonly outcome?: RevisionOutcome;
     }
   | {
       readonly kind: "setSpecHistory";
@@ -71,9 +71,12 @@ export type Action =
         Pick<Service, "specHistory" | "previousSpec" | "previousSpecVersion">
       >;
     }
-  /** Starts a rollback to the previous spec, or after a failed rollback to its fallback. */
+  /**
+   * "rollBack" starts a rollback to the previous spec, or abandons a failed rollback. "retryRollback" starts a paused
+   * rollback again, with the previous spec as its fallback.
+   */
   | {
-      readonly kind: "rollBack";
+      readonly kind: "rollBack" | "retryRollback";
       readonly serviceId: string;
       readonly specVersion: number;
       readonly status: UpdateStatus;

@@ -13,7 +13,8 @@ import {
 import type { Decision } from "../../store/reconcile-loop.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import { type Action, earliestWake } from "./actions.ts";
-import { withRevertedSpec } from "./stability/replace-spec.ts";
+import { withOutcomes } from "./revisions/record-outcome.ts";
+import { withRetriedRollback, withRevertedSpec } from "./revisions/replace-spec.ts";
 import { hasEnded, isUnassigned, shouldRun, specVersionOf } from "./task-queries.ts";
 
 /** The part of a transaction that actions need. */
@@ -98,6 +99,7 @@ export function applyAction(tx: ActionStore, action: Action, nowMs: number): voi
     }
     case "setUpdateStatus":
     case "setSpecHistory":
+    case "retryRollback":
     case "rollBack": {
       const service = currentService(tx, action);
       const changed = service && applyServiceAction(service, action, nowMs);
@@ -205,13 +207,18 @@ function currentService(
 
 function applyServiceAction(
   service: Service,
-  action: Extract<Action, { kind: "setUpdateStatus" | "setSpecHistory" | "rollBack" }>,
+  action: Extract<Action, { status: unknown } | { kind: "setSpecHistory" }>,
   nowMs: number,
 ): Service | undefined {
-  if (action.kind === "rollBack") return withRevertedSpec(service, action.status, nowMs);
   if (action.kind === "setSpecHistory") return { ...service, ...action.fields };
-  const { status: updateStatus, outcome } = action;
-  if (outcome === undefined) return { ...service, updateStatus };
-  const specHistory = { ...specHistoryOf(service), outcome, followsFailure: false, fallback: null };
-  return { ...service, updateStatus, specHistory };
+  const updateStatus = action.status;
+  if (action.kind !== "setUpdateStatus")
+    return action.kind === "rollBack"
+      ? withRevertedSpec(service, updateStatus, nowMs)
+      : withRetriedRollback(service, updateStatus);
+  if (action.outcome === undefined) return { ...service, updateStatus };
+  const recorded = { ...withOutcomes(service, { outcome: action.outcome }), updateStatus };
+  if (updateStatus.completedAt === null) return recorded;
+  const specHistory = { ...specHistoryOf(recorded), followsFailure: false, fallback: null };
+  return { ...recorded, specHistory };
 }

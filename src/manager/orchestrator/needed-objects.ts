@@ -2,6 +2,7 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { isJob } from "../../model/service-mode.ts";
+import { currentRevisionOf, revisionHistoryOf } from "../../model/specs/revisions.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { isPendingDelete } from "../common/resolve.ts";
 import { nodesOf } from "./node-list.ts";
@@ -40,12 +41,14 @@ export function servicesThatNeed(
   return dependents.filter(({ service }) => !isPendingDelete(service));
 }
 
-/** The spec that a rollback may restore: the previous one, while an update or rollback is running, paused or failed. */
+/** The previous spec, for as long as Skep may start it by itself or the current revision has failed. */
 export function specToReturnTo(service: Service): ServiceSpec | null {
-  const isInProgress = !isJob(service) && (isUpdating(service) || isPaused(service));
-  return isInProgress || service.specHistory?.outcome === "SPEC_FAILED"
-    ? service.previousSpec
-    : null;
+  const { outcome } = currentRevisionOf(service);
+  if (isJob(service)) return null;
+  const isInProgress = isUpdating(service) || isPaused(service);
+  const isPlainRestart = outcome === "REVISION_COMPLETED" && revisionHistoryOf(service).isRestart;
+  const mayReturn = isInProgress ? !isPlainRestart : outcome === "REVISION_FAILED";
+  return mayReturn ? service.previousSpec : null;
 }
 
 // A task that has crashed counts if it is going to be restarted with its own spec.

@@ -3,6 +3,7 @@ import { startAll } from "../common/loop.ts";
 import { jobScheduleReconciler } from "./job-schedule-reconciler.ts";
 import { jobTimeoutReconciler } from "./job-timeout-reconciler.ts";
 import { nodeReconciler } from "./node-reconciler.ts";
+import { outcomeReconciler } from "./outcome-reconciler.ts";
 import { reaperReconciler } from "./reaper-reconciler.ts";
 import { rebalanceReconciler } from "./rebalance-reconciler.ts";
 import { attemptsReconciler } from "./recovery/attempts-reconciler.ts";
@@ -22,6 +23,7 @@ export function startOrchestration(deps: OrchestrationDeps): { stop(): Promise<v
   return startAll([
     new ReconcileLoop(serviceReconciler(deps.updateGates), deps),
     new ReconcileLoop(nodeReconciler, deps),
+    new ReconcileLoop(outcomeReconciler, deps),
     new ReconcileLoop(jobScheduleReconciler, deps),
     new ReconcileLoop(jobTimeoutReconciler, deps),
     new ReconcileLoop(rebalanceReconciler, deps),

@@ -19,6 +19,7 @@ import {
   specVersionOf,
 } from "./task-queries.ts";
 import { isUpdating } from "./update-status.ts";
+import { neededForAlternation } from "./updates/alternation.ts";
 import { fallbackOf } from "./updates/stand-in.ts";
 
 /** The rules for the task history. */
@@ -74,6 +75,7 @@ function surplusHistory(service: Service, slot: Slot, nodes: NodeLookup, limit: 
     needed.push(
       ...neededForRestartLimit(slot),
       ...neededForFallback(service, slot),
+      ...neededForAlternation(service, slot),
       ...neededForNodeFaults(service, slot, keep),
     );
   }

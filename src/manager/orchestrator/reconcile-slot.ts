@@ -1,7 +1,6 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { serviceModeOf } from "../../model/service-mode.ts";
-import { awaitsFallback } from "../../model/specs/spec-history.ts";
 import type { Action } from "./actions.ts";
 import { keepsLastTask } from "./handover/drain-handover.ts";
 import { replicatedRules } from "./modes/replicated.ts";
@@ -10,7 +9,7 @@ import { isOccupied, numberedSlot, slotsOf } from "./slots.ts";
 import { superviseSlot } from "./supervise-slot.ts";
 import type { NodeLookup } from "./task-queries.ts";
 import { planWithUnreachableTasks } from "./unreachable/plan-unreachable.ts";
-import { isUpdating } from "./update-status.ts";
+import { isPausedByFailure, isUpdating } from "./update-status.ts";
 import { planUpdate } from "./updates/update.ts";
 
 /**
@@ -23,8 +22,8 @@ export function isDecidedBySlot(service: Service): boolean {
     !service.pendingDelete &&
     !service.stopped &&
     !isUpdating(service) &&
-    // A failed rollback may yet be undone, which affects all slots.
-    !awaitsFallback(service) &&
+    // After a failure, what a slot tries next depends on what works in the others.
+    !isPausedByFailure(service) &&
     !keepsLastTask(service)
   );
 }

@@ -4,7 +4,7 @@ import { restartPolicyOf } from "../../model/defaults.ts";
 import { scheduleOf } from "../../model/job-schedule.ts";
 import { isRouted } from "../../model/routes/service-routes.ts";
 import { isGlobal, isGlobalJob, isJob } from "../../model/service-mode.ts";
-import { sameRuntimeSpec } from "../../model/specs/same-specs.ts";
+import { revisionHistoryOf } from "../../model/specs/revisions.ts";
 import { timestampMs } from "../../model/time.ts";
 import { createDirtyCheck } from "./dirty.ts";
 import { awaitsReplacement, lastToLeave } from "./handover/drain-handover.ts";
@@ -156,8 +156,8 @@ function shouldRerunAfterUpdate(
     // A service with an HTTP route is never one-shot.
     isRouted(service.spec) ||
     isDirty(newest) ||
-    // Compare the previous spec too, because undoing a deploy restores a spec without running it.
-    !sameRuntimeSpec(service.previousSpec?.task, service.spec?.task)
+    // The task may already have the spec, because undoing a deploy restores a spec without running it.
+    revisionHistoryOf(service).changedContainer
   );
 }
 

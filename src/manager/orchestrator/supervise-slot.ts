@@ -25,6 +25,7 @@ import {
 } from "./task-queries.ts";
 import { earliestReplacementStartMs } from "./unreachable/replacement-wait.ts";
 import { isRetry } from "./update-status.ts";
+import { type Alternation, planTurn } from "./updates/alternation.ts";
 import { fallbackOf, isObsolete, planMoveInUpdate, planStandIn } from "./updates/stand-in.ts";
 
 /** How the slots of a service are supervised. */
@@ -36,6 +37,8 @@ export interface SlotRules {
   mayCreate(slot: Slot): boolean;
   /** Slots whose old task the rolling update must not stop yet. */
   readonly held?: ReadonlySet<Slot> | undefined;
+  /** Set while the update is paused after a failure. */
+  readonly alternation?: Alternation | undefined;
 }
 
 /**
@@ -56,7 +59,10 @@ export function superviseSlot(
   const move = planMoveInUpdate(service, slot, nodes, context);
   if (move !== undefined) return [...actions, ...move];
   // A stand-in restarts the old spec while an update cannot proceed.
-  const standIn = rules.mayCreate(slot) ? planStandIn(service, slot, nodes, context) : undefined;
+  const standIn = rules.mayCreate(slot)
+    ? (planTurn(service, slot, rules.alternation, nodes, context) ??
+      planStandIn(service, slot, nodes, context))
+    : undefined;
   actions.push(...(standIn ?? []));
   if (!isOccupied(slot)) {
     if (standIn !== undefined || slot.finished || !rules.mayCreate(slot)) return actions;

@@ -8,8 +8,11 @@ import type { UpdateStatus } from "../../gen/skep/UpdateStatus.ts";
 import type { UpdateTraffic } from "../../gen/skep/UpdateTraffic.ts";
 import { updateReasonOf, updateState } from "../../model/reasons.ts";
 import { rollbackSettings } from "../../model/rollback-settings.ts";
-import { sameTaskRequirements } from "../../model/specs/same-specs.ts";
-import { rollbackTargetOf } from "../../model/specs/spec-history.ts";
+import {
+  currentRevisionOf,
+  revisionHistoryOf,
+  rollbackTargetOf,
+} from "../../model/specs/revisions.ts";
 import { timestampMs, toTimestamp } from "../../model/time.ts";
 import type { Action } from "./actions.ts";
 import { specVersionOf } from "./task-queries.ts";
@@ -19,6 +22,8 @@ import { specVersionOf } from "./task-queries.ts";
 //   UPDATING -> UPDATE_COMPLETED                   all slots were updated, and nothing failed for a while
 //   UPDATING -> UPDATE_PAUSED | ROLLBACK_STARTED   too many tasks failed
 //   ROLLBACK_STARTED -> ROLLBACK_COMPLETED | ROLLBACK_PAUSED
+//   UPDATE_PAUSED -> UPDATE_COMPLETED, ROLLBACK_PAUSED -> ROLLBACK_COMPLETED   all slots have recovered with the spec
+//   ROLLBACK_PAUSED -> ROLLBACK_STARTED            the rollback is abandoned or retried
 
 /** A new task that has failed, or has exited on its own within the monitor period. */
 export interface UpdateFailure {
@@ -48,6 +53,11 @@ export function isUpdating(service: Service): boolean {
 
 export function isPausedByFailure(service: Service): boolean {
   return isPaused(service) && updateReasonOf(service)?.kind !== "on-request";
+}
+
+/** Whether a failure had paused the update or rollback, which then completed without a user's help. */
+export function hasHealed(service: Service): boolean {
+  return updateReasonOf(service)?.kind === "healed";
 }
 
 /** Whether the update in progress resumes or replaces one that has failed. */
@@ -93,6 +103,17 @@ export function completeUpdate(service: Service, nowMs: number): StatusAction {
     : setStatus(service, "UPDATE_COMPLETED", undefined, { completedAt });
 }
 
+/** Ends a pause after a failure, because all slots have recovered. */
+export function completePausedUpdate(service: Service, nowMs: number): StatusAction {
+  const state = isRollback(service) ? "ROLLBACK_COMPLETED" : "UPDATE_COMPLETED";
+  const failure = updateReasonOf(service);
+  const isAbandoned = currentRevisionOf(service).cause === "CAUSE_ABANDONED_ROLLBACK";
+  const kind = isAbandoned && isRollback(service) ? "rollback-failed" : "healed";
+  const reason = { kind, taskId: failure?.taskId ?? "", detail: "" } as const;
+  const action = setStatus(service, state, reason, { completedAt: toTimestamp(nowMs) });
+  return { ...action, outcome: "REVISION_COMPLETED" };
+}
+
 /** Pauses or rolls back an update after too many failures, citing the first one. A failed rollback is only paused. */
 export function failUpdate(
   service: Service,
@@ -109,13 +130,10 @@ export function failUpdate(
   const traffic = monitoring ? { ...monitoring, watchedTaskId: "", failure } : undefined;
   if (isRollback(service)) {
     const rollback = service.updateStatus?.rollback;
-    return setStatus(service, "ROLLBACK_PAUSED", cause, defined({ rollback }));
+    const pause = setStatus(service, "ROLLBACK_PAUSED", cause, defined({ rollback }));
+    return { ...pause, outcome: "REVISION_FAILED" };
   }
-  // An older leader may have stored the failing spec as `previousSpec`. A rollback would then deploy it to all slots
-  // without traffic checks.
-  const isFutile =
-    failedOnTraffic && sameTaskRequirements(service.previousSpec?.task, service.spec?.task);
-  if (action === "ROLLBACK_UPDATE" && rollbackTargetOf(service) !== null && !isFutile) {
+  if (action === "ROLLBACK_UPDATE" && hasUpdateToUndo(service)) {
     return {
       kind: "rollBack",
       serviceId: service.id,
@@ -129,7 +147,15 @@ export function failUpdate(
       },
     };
   }
-  return setStatus(service, "UPDATE_PAUSED", cause, defined({ traffic }));
+  const pause = setStatus(service, "UPDATE_PAUSED", cause, defined({ traffic }));
+  return { ...pause, outcome: "REVISION_FAILED" };
+}
+
+// A restart changes nothing that a rollback could undo.
+function hasUpdateToUndo(service: Service): boolean {
+  const { isRestart, target } = revisionHistoryOf(service);
+  const isOwnTarget = target === currentRevisionOf(service).number;
+  return !isRestart && !isOwnTarget && rollbackTargetOf(service) !== null;
 }
 
 function setStatus(

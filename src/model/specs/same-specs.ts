@@ -5,6 +5,7 @@ import type { Mount } from "../../gen/skep/Mount.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { restartPolicyOf } from "../defaults.ts";
+import { imageKey } from "../images/image-key.ts";
 import { normalEndpoint, normalPlacement, normalService, normalTask } from "./normal-form.ts";
 
 type Spec = TaskSpec | null | undefined;
@@ -39,6 +40,30 @@ export function differsOnlyInReplicas(before: ServiceSpec | null, after: Service
   if (!before?.replicated || before.replicated.replicas === after.replicated?.replicas)
     return false;
   return sameServiceSpec(before, { ...after, replicated: before.replicated });
+}
+
+/**
+ * Whether both specs belong to the same revision. They may differ in what scaling and restarts change, and in what
+ * clients look up anew for each write: the registry credentials, and the digest and platforms of an unpinned image.
+ */
+export function sameRevision(a: ServiceSpec | null, b: ServiceSpec | null): boolean {
+  if (!a?.task?.container || !b?.task?.container) return sameServiceSpec(a, b);
+  const [task, { image, registryAuth }] = [b.task, b.task.container];
+  const [keyA, keyB] = [imageKey(a.task.container.image), imageKey(image)];
+  const isOnlyPinned = keyA.tag === keyB.tag && (keyA.digest === "" || keyB.digest === "");
+  const placement = {
+    constraints: [],
+    preferences: [],
+    maxReplicasPerNode: 0,
+    ...a.task.placement,
+  };
+  const aligned = {
+    ...a.task,
+    forceUpdate: task.forceUpdate,
+    container: { ...a.task.container, registryAuth, ...(isOnlyPinned && { image }) },
+    placement: { ...placement, platforms: task.placement?.platforms ?? [] },
+  };
+  return sameServiceSpec({ ...a, task: aligned, replicated: b.replicated ?? null }, b);
 }
 
 /** Whether both specs have the same reservations, placement and restart policy. */

@@ -1,5 +1,4 @@
 import type { Service } from "../../gen/skep/Service.ts";
-import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { SpecHistory } from "../../gen/skep/SpecHistory.ts";
 import { updateReasonOf } from "../reasons.ts";
 import { toTimestamp } from "../time.ts";
@@ -17,21 +16,11 @@ export function newSpecHistory(nowMs: number, fields: Partial<SpecHistory>): Spe
   return { ...emptyHistory, since: toTimestamp(nowMs), ...fields };
 }
 
-/** The recorded spec history, or else one inferred from the update status. */
+/** The recorded state of the rollout, or else an empty one. */
 export function specHistoryOf({ specHistory, updateStatus, meta }: Service): SpecHistory {
   return (
-    specHistory ?? {
-      ...emptyHistory,
-      outcome: updateStatus?.state.endsWith("COMPLETED") ? "SPEC_STABLE" : "SPEC_UNKNOWN",
-      since: updateStatus?.startedAt ?? meta?.createdAt ?? null,
-    }
+    specHistory ?? { ...emptyHistory, since: updateStatus?.startedAt ?? meta?.createdAt ?? null }
   );
-}
-
-/** The previous spec, unless it has failed or was rolled back before its update had finished. */
-export function rollbackTargetOf({ previousSpec, specHistory }: Service): ServiceSpec | null {
-  const outcome = specHistory?.previousOutcome;
-  return outcome === "SPEC_FAILED" || outcome === "SPEC_UNFINISHED" ? null : previousSpec;
 }
 
 /** Whether a rollback has failed, and is about to be undone unless its tasks recover. */

@@ -29,7 +29,7 @@ export function changesOfPlan(plan: StackPlan, prune: boolean): ObjectChange[] {
       .filter(changesService)
       .map(({ name, spec, present, changes, runsAgain }) =>
         present
-          ? change("service", name, runsAgain ? "retry" : "update", changes)
+          ? change("service", name, runsAgain || changes.length === 0 ? "retry" : "update", changes)
           : change("service", name, "create", fieldChangesOf(undefined, spec, [])),
       ),
     ...(prune ? plan.orphans : []).map(({ Spec }) => change("service", Spec.Name, "remove")),

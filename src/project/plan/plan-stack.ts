@@ -165,7 +165,12 @@ export function hasChanges(plan: StackPlan, prune: boolean): boolean {
 
 /** Whether the step creates or updates its service. */
 export function changesService({ present, changes, runsAgain }: ServiceStep): boolean {
-  return present === undefined || changes.length > 0 || runsAgain === true;
+  return present === undefined || changes.length > 0 || runsAgain === true || resumes(present);
+}
+
+/** Whether deploying the service's own spec again has an effect: it resumes a pause, or ends an abandoned rollback. */
+export function resumes({ UpdateStatus, JobStatus }: ServiceJson): boolean {
+  return JobStatus === undefined && UpdateStatus?.State?.endsWith("paused") === true;
 }
 
 /** The spec to submit. It preserves the `ForceUpdate` counter, because any change to it replaces all tasks. */

@@ -2,7 +2,7 @@ import type { DryRunResponseJson, DryRunServiceJson } from "../../api/wire/dry-r
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { byText, groupBy } from "../../base/lists.ts";
 import { type FieldChange, flatFields } from "./compare-specs.ts";
-import type { FileStep, ServiceStep, StackPlan } from "./plan-stack.ts";
+import { type FileStep, resumes, type ServiceStep, type StackPlan } from "./plan-stack.ts";
 
 export const noReplacementLine = "    no task is replaced";
 
@@ -60,7 +60,8 @@ function fileLines(noun: "secret" | "config", { request, action }: FileStep): st
 function serviceLines({ name, spec, present, changes, runsAgain }: ServiceStep): string[] {
   if (present === undefined) return newServiceLines(spec);
   if (runsAgain) return [`~ service ${name} has failed, and runs again`];
-  if (changes.length === 0) return [];
+  if (changes.length === 0)
+    return resumes(present) ? [`~ service ${name} has a paused update, which resumes`] : [];
   return [`~ service ${name}`, ...changes.map((change) => `    ${changeLine(change)}`)];
 }
 

@@ -1,6 +1,6 @@
 import { withDeadline } from "../../base/async/deadline.ts";
 import type { Annotations } from "../../gen/skep/Annotations.ts";
-import { rollbackTargetOf } from "../../model/specs/spec-history.ts";
+import { specAfterRollback, specOfRevision } from "../../model/specs/revisions.ts";
 import type { ClusterApi } from "../backend/cluster-api.ts";
 import { localErrorToHttp } from "../http/http-error.ts";
 import type { Reply } from "../http/reply.ts";
@@ -37,7 +37,8 @@ export async function serveWithAudit(
     (isWrite || levelOf(route) === "admin") && !readOnlyRoutePattern.test(route.pattern);
   // A rollback ignores its body.
   const isRollback =
-    route.pattern === "/services/{id}/update" && request.query.get("rollback") === "previous";
+    route.pattern === "/services/{id}/update" &&
+    /^(previous|\d+)$/.test(request.query.get("rollback") ?? "");
   const stored = shouldAudit ? await lookUpSubject(request, isRollback, context) : undefined;
   let subject: Subject = {};
   const entryOf = (result: Partial<AuditEntry> & Pick<AuditEntry, "outcome">): AuditEntry => {
@@ -86,7 +87,7 @@ function resultOf(reply: Reply): Pick<AuditEntry, "outcome" | "status"> {
 
 // Clients refer to objects by ID, which means nothing once the object is removed, so the name is logged too.
 async function lookUpSubject(
-  { path, params }: RestRequest,
+  { path, params, query }: RestRequest,
   isRollback: boolean,
   { backend, clock }: RestContext,
 ): Promise<Subject | undefined> {
@@ -94,16 +95,23 @@ async function lookUpSubject(
   if (ref === undefined || !backend.node.swarmState().manager) return undefined;
   const [, collection = ""] = path.split("/");
   const lookup = isRollback
-    ? findPreviousSpec(backend.cluster, ref)
+    ? findRestoredSpec(backend.cluster, ref, Number(query.get("rollback")))
     : findName(backend.cluster, collection, ref).then((name) =>
         name === undefined ? {} : { name },
       );
   return await withDeadline(clock, lookupMaxMs, "finding a name", lookup).catch(() => undefined);
 }
 
-async function findPreviousSpec(cluster: ClusterApi, ref: string): Promise<Subject> {
-  const { service } = await cluster.getService({ ref });
-  const target = service && rollbackTargetOf(service);
+// `number` is NaN for a rollback that names no revision.
+async function findRestoredSpec(
+  cluster: ClusterApi,
+  ref: string,
+  number: number,
+): Promise<Subject> {
+  const { service } = await cluster.getService({ ref, withRevisions: number > 0 });
+  const chosen = service?.revisionHistory?.revisions.some((revision) => revision.number === number);
+  const defaultTarget = service && Number.isNaN(number) ? specAfterRollback(service) : null;
+  const target = service && chosen ? specOfRevision(service, number) : defaultTarget;
   return {
     name: service?.spec?.annotations?.name,
     image: target?.task?.container?.image,

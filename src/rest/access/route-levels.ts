@@ -34,7 +34,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
           "/tasks/{id}/metrics",
           "/swarm/curves",
           "/swarm/timeline",
-          "/services/{id}/failures",
+          ...subpaths("/services/{id}", "failures revisions"),
           "/swarm/problems",
           "/swarm/site-ca",
           "/swarm/journal",

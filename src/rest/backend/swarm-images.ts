@@ -24,6 +24,8 @@ export interface SwarmImages {
    * conflict with another.
    */
   resolve(reference: string): Promise<SwarmBuiltImage | undefined>;
+  /** Whether some node or the backup repository has the image. False unless this node is a manager. */
+  has(reference: string): boolean;
   /**
    * Must be called before deleting an image. If a user asked for it by name (`isNamed`), only the last copy counts as
    * needed.

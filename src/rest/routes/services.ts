@@ -5,7 +5,8 @@ import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { specEntryId } from "../../model/journal/entry.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
 import { specName } from "../../model/object-name.ts";
-import { rollbackTargetOf, writtenVersionOf } from "../../model/specs/spec-history.ts";
+import { rollbackTargetOf } from "../../model/specs/revisions.ts";
+import { writtenVersionOf } from "../../model/specs/spec-history.ts";
 import { readJson } from "../http/body.ts";
 import { parseFilters } from "../http/filters.ts";
 import { badRequest, clusterGet } from "../http/http-error.ts";
@@ -32,12 +33,14 @@ import { findingWarnings, guardOf, rethrowFindings } from "./guard.ts";
 import { pinTag } from "./images/pin-tag.ts";
 import { changedFields, describeManualEdit } from "./manual-edit.ts";
 import { serviceLogsReply } from "./service-logs.ts";
+import { listRevisions, readRollback, restorableSpec } from "./service-revisions.ts";
 
 /** /services and the paths below it */
 export const serviceRoutes: readonly Route[] = [
   { method: "GET", pattern: "/services", handler: list, cluster: true },
   { method: "POST", pattern: "/services/create", handler: create, cluster: true },
   { method: "GET", pattern: "/services/{id}", handler: inspect, cluster: true },
+  { method: "GET", pattern: "/services/{id}/revisions", handler: listRevisions, cluster: true },
   { method: "DELETE", pattern: "/services/{id}", handler: remove, cluster: true },
   { method: "POST", pattern: "/services/{id}/update", handler: update, cluster: true },
   { method: "POST", pattern: "/services/{id}/rebalance", handler: rebalance, cluster: true },
@@ -73,10 +76,8 @@ async function list(request: RestRequest, { backend, dockerDeploys }: RestContex
   );
 }
 
-async function create(
-  request: RestRequest,
-  { backend, random, dockerDeploys }: RestContext,
-): Promise<Reply> {
+async function create(request: RestRequest, context: RestContext): Promise<Reply> {
+  const { backend, random, dockerDeploys } = context;
   const body = await readJson(request);
   const swapForm = swapFormOf(request);
   const fieldWarnings = admitService(body, swapForm);
@@ -91,6 +92,7 @@ async function create(
   const portWarnings = backend.node.portWarnings?.(spec.endpoint?.ports ?? []);
   const { service, warnings } = await backend.cluster.createService({
     spec,
+    author: describeManualEdit(request, context, []).user,
     ...dockerDeploys.requestFields(request),
   });
   const { id } = must(service, "the created service");
@@ -128,11 +130,7 @@ async function remove(request: RestRequest, context: RestContext): Promise<Reply
 async function update(request: RestRequest, context: RestContext): Promise<Reply> {
   const { query } = request;
   const version = { index: queryVersion(query) };
-  const rollback = query.get("rollback") || "none";
-  if (rollback !== "none" && rollback !== "previous") {
-    throw badRequest(`invalid rollback "${rollback}": use "previous" or "none"`);
-  }
-  const isRollback = rollback === "previous";
+  const { isRollback, rollbackTo } = readRollback(query);
   const registryAuthFrom = query.get("registryAuthFrom") || "spec";
   if (!["spec", "previous-spec"].includes(registryAuthFrom)) {
     throw badRequest("invalid registryAuthFrom: use spec or previous-spec");
@@ -160,7 +158,11 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
     ({ publishedPort }) => !previousPorts.has(publishedPort),
   );
   const portWarnings = context.backend.node.portWarnings?.(addedPorts ?? []);
-  const nextSpec = isRollback ? (rollbackTargetOf(service) ?? service.spec) : pinned.spec;
+  const restored =
+    rollbackTo > 0
+      ? await restorableSpec(context, service.id, rollbackTo)
+      : rollbackTargetOf(service);
+  const nextSpec = isRollback ? (restored ?? service.spec) : pinned.spec;
   const changes = await changedFields(context, service.spec, nextSpec);
   const response = await context.backend.cluster
     .updateService({
@@ -173,6 +175,7 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
       version,
       spec: pinned.spec,
       rollback: isRollback,
+      rollbackTo,
       registryAuthFrom,
       ...context.dockerDeploys.requestFields(request),
       ...guardOf(request),

@@ -105,7 +105,11 @@ export class FakeBackend implements Backend {
         compare: async () => [],
         read: async () => Readable.from([]),
       },
-      swarmImages: { resolve: async () => undefined, release: async () => ({ kind: "free" }) },
+      swarmImages: {
+        resolve: async () => undefined,
+        has: () => false,
+        release: async () => ({ kind: "free" }),
+      },
       builder: {
         build: async () => anImage().id,
         cacheUsage: async () => ({ bytes: 0, createdMs: 0, lastUsedMs: 0, isInUse: false }),

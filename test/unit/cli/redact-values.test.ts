@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { must } from "../../../src/base/assert.ts";
-import { redactCompose, redactDiff } from "../../../src/cli/deploy/redact-values.ts";
+import { redactCompose, redactDiff } from "../../../src/cli/output/redact-values.ts";
 import { configText } from "../../../src/project/export/print-config.ts";
 import { compareSpecs } from "../../../src/project/plan/compare-specs.ts";
 import { changeLine, newServiceLines } from "../../../src/project/plan/print-diff.ts";

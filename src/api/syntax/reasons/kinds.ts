@@ -42,7 +42,9 @@ export type UpdateReasonKind =
   | "task-failed"
   | "bad-answers"
   /** A rollback could not start its tasks, so the service returns to the version that ran. */
-  | "rollback-failed";
+  | "rollback-failed"
+  /** A failure had paused the update, and all tasks have recovered since. */
+  | "healed";
 
 /** A machine-readable error reason, for cases that clients handle and the status code does not distinguish. */
 export type ErrorReason =

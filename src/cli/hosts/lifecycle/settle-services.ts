@@ -2,7 +2,7 @@ import type { ServiceJson } from "../../../api/wire/service.ts";
 import { ignoring } from "../../../client/routes/api-error.ts";
 import { Progress } from "../../output/progress.ts";
 import { withRetry } from "../../retry-request.ts";
-import { isJob } from "../../rollout/evaluate-service.ts";
+import { isJob, isSettled } from "../../rollout/evaluate-service.ts";
 import type { Session } from "../../session.ts";
 import { retryUntilTimeout } from "../each-host.ts";
 import { callWithTimeout } from "../examine-hosts.ts";
@@ -53,16 +53,14 @@ export async function spreadReplicas(session: Session, timeoutMs: number): Promi
 }
 
 // The leader does not rebalance a service that is short of tasks or is being updated.
-function canSpread({ Spec, ServiceStatus, UpdateStatus }: ServiceJson): boolean {
+function canSpread(service: ServiceJson): boolean {
+  const { Spec, ServiceStatus } = service;
   const { RunningTasks = 0, DesiredTasks = 0 } = ServiceStatus ?? {};
-  const isSettled = ["completed", "rollback_completed"].includes(
-    UpdateStatus?.State || "completed",
-  );
   return (
     Spec.Mode.Replicated !== undefined &&
     DesiredTasks > 1 &&
     RunningTasks >= DesiredTasks &&
-    isSettled
+    isSettled(service)
   );
 }
 

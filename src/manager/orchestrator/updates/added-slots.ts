@@ -1,18 +1,17 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import { canaryPercentOf } from "../../../model/canary.ts";
-import { writesToMounts } from "../../../model/defaults.ts";
-import { rollbackTargetOf } from "../../../model/specs/spec-history.ts";
+import { rollbackTargetOf } from "../../../model/specs/revisions.ts";
 import { constraintsAllow } from "../../../model/volumes/allowed-nodes.ts";
 import type { Action } from "../actions.ts";
 import type { DecisionContext } from "../new-task.ts";
 import { createTask } from "../new-task.ts";
+import { assessSlots } from "../revisions/outcome.ts";
+import { earliestProofMs } from "../revisions/slot-health.ts";
 import type { Slot, SlotKey } from "../slots.ts";
-import { earliestProofMs } from "../stability/slot-health.ts";
-import { assessSlots } from "../stability/spec-outcome.ts";
 import type { NodeLookup } from "../task-queries.ts";
-import { specVersionOf } from "../task-queries.ts";
 import { isPaused } from "../update-status.ts";
+import { createPreviousTask, hasHandedOverData, previousWritesData } from "./old-tasks.ts";
 
 /** Whether the service is paused in an update, or was scaled during one. Its new spec may not work. */
 export function isUnfinishedUpdate({ updateStatus, specHistory }: Service): boolean {
@@ -34,9 +33,7 @@ export function fillSlots(
     const canUseStableSpec =
       spec !== null && (!isGlobalSlot || constraintsAllow(spec.task, nodes.get(key.nodeId)));
     if (!canUseStableSpec) return createTask(service, key, "RUNNING", context);
-    const stable = { ...service, spec, specVersion: service.previousSpecVersion };
-    // The task has the old spec version. The action carries the current one, to detect a concurrent update.
-    return { ...createTask(stable, key, "RUNNING", context), specVersion: specVersionOf(service) };
+    return createPreviousTask(service, key, context);
   });
 }
 
@@ -45,19 +42,16 @@ function stableSpecFor(
   slots: readonly Slot[],
   nowMs: number,
 ): ServiceSpec | null {
-  const spec = isUnfinishedUpdate(service) ? rollbackTargetOf(service) : null;
-  // The old spec may write to data that the service has since handed over to another service.
-  const hasHandedOverData = Boolean(service.handover?.yielded.length);
-  if (spec === null || hasHandedOverData || !isNewSpecUnproven(service, slots, nowMs)) return null;
-  const hasManagedVolumes = Boolean(service.kept?.volumes.length);
-  const hasData = writesToMounts(spec) || hasManagedVolumes;
+  if (!isUnfinishedUpdate(service) || !isNewSpecUnproven(service, slots, nowMs)) return null;
   // Once no old task is left, the new version may have migrated the data, so the old spec is no longer safe.
-  const mayHaveMigrated = hasData && !slots.some(({ outdated }) => outdated);
-  return mayHaveMigrated ? null : spec;
+  const mayHaveMigrated = previousWritesData(service) && !slots.some(({ outdated }) => outdated);
+  return mayHaveMigrated || hasHandedOverData(service) ? null : rollbackTargetOf(service);
 }
 
 /** A spec is proven once its canary phase is over and one of its tasks has run long enough to trust it. */
 function isNewSpecUnproven(service: Service, slots: readonly Slot[], nowMs: number): boolean {
-  if (isPaused(service)) return assessSlots(service, slots, nowMs).outcome !== "SPEC_STABLE";
+  const { outcome } = assessSlots(service, slots, nowMs);
+  if (outcome === "REVISION_COMPLETED" || isPaused(service))
+    return outcome !== "REVISION_COMPLETED";
   return canaryPercentOf(service) !== undefined || earliestProofMs(service, slots, nowMs) > nowMs;
 }

@@ -1,8 +1,8 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { isPrepared } from "../handover/handover.ts";
+import { earliestProofMs } from "../revisions/slot-health.ts";
 import type { Slot } from "../slots.ts";
-import { earliestProofMs } from "../stability/slot-health.ts";
 import { activeUpdateConfigOf } from "../update-settings.ts";
 import type { TrackedSlot } from "./update-progress.ts";
 import { isSlotWorking, isUnschedulable, wasReplaced } from "./update-progress.ts";

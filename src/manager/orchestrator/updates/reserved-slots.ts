@@ -1,12 +1,12 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import { healthTimeMs } from "../../../model/health-time.ts";
-import { rollbackTargetOf } from "../../../model/specs/spec-history.ts";
+import { stableSpecOf } from "../../../model/specs/revisions.ts";
 import { createContainerMatcher } from "../dirty.ts";
 import { fitsNowhere } from "../handover/handover.ts";
 import { nodeFaultRetryAtMs } from "../node-faults.ts";
+import { earliestProofMs } from "../revisions/slot-health.ts";
 import type { Slot } from "../slots.ts";
 import { isOccupied } from "../slots.ts";
-import { earliestProofMs } from "../stability/slot-health.ts";
 import { createdAtMs, specVersionOf } from "../task-queries.ts";
 import { activeUpdateConfigOf, isStartFirst } from "../update-settings.ts";
 import { isRollback, startedAtMs } from "../update-status.ts";
@@ -108,7 +108,7 @@ export function inUpdateOrder(service: Service, tracked: readonly TrackedSlot[])
 }
 
 function runsStableSpec(service: Service): (slot: Slot) => boolean {
-  const isStable = createContainerMatcher(rollbackTargetOf(service));
+  const isStable = createContainerMatcher(stableSpecOf(service));
   return ({ dirty: oldTasks }) => oldTasks.some(isStable);
 }
 

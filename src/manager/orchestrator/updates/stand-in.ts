@@ -3,12 +3,17 @@ import type { Task } from "../../../gen/skep/Task.ts";
 import { restartPolicyOf } from "../../../model/defaults.ts";
 import { isFencedByHandover } from "../../../model/handover/fencing.ts";
 import { isJob } from "../../../model/service-mode.ts";
-import { sameContainer, sameTaskRequirements } from "../../../model/specs/same-specs.ts";
+import { isRolledOut, revisionHistoryOf } from "../../../model/specs/revisions.ts";
+import {
+  sameContainer,
+  sameEndpoint,
+  sameTaskRequirements,
+} from "../../../model/specs/same-specs.ts";
 import { timestampMs } from "../../../model/time.ts";
 import type { Action } from "../actions.ts";
 import { haveSameSpec } from "../dirty.ts";
 import { fitsNowhere, isPrepared } from "../handover/handover.ts";
-import { createTask, type DecisionContext } from "../new-task.ts";
+import type { DecisionContext } from "../new-task.ts";
 import { mayRestart } from "../restart-policy.ts";
 import type { Slot } from "../slots.ts";
 import {
@@ -27,6 +32,7 @@ import {
 } from "../task-queries.ts";
 import { isStartFirst } from "../update-settings.ts";
 import { isPaused, isRollback, isUpdating } from "../update-status.ts";
+import { createCopy } from "./old-tasks.ts";
 
 /**
  * Returns the old task whose spec the slot falls back to until a newer spec takes over: the last one that was started.
@@ -42,7 +48,9 @@ export function fallbackOf(service: Service, slot: Slot): Task | undefined {
   );
   if (started === undefined || specVersionOf(started) === version) return undefined;
   if (wasReplacedWhileStopped(service, started)) return undefined;
-  if (sameTaskRequirements(started.spec, service.spec?.task)) return undefined;
+  const hasSamePorts =
+    started.endpoint === null || sameEndpoint(started.endpoint.spec, service.spec?.endpoint);
+  if (hasSamePorts && sameTaskRequirements(started.spec, service.spec?.task)) return undefined;
   const last = slot.tasks.findLast((task) => specVersionOf(task) === specVersionOf(started));
   // For a global service, a node that missed several updates must not fall back to the stale spec that it last ran.
   const lastWriteIndex = last?.meta?.version?.index ?? 0;
@@ -120,27 +128,15 @@ export function isObsolete(service: Service, slot: Slot, old: Task): boolean {
   const isSuccessorUnschedulable = slot.clean.some(fitsNowhere);
   // A rollback without a `fallback` spec is leaving a spec that has failed.
   if (isRollback(service)) return !specHistory.fallback && isSuccessorUnschedulable;
-  const isUpdateFinished =
-    specHistory.outcome === "SPEC_STABLE" && !isUpdating(service) && !isPaused(service);
-  if (isUpdateFinished) return isSuccessorUnschedulable;
+  const { revisions, previous, isRestart } = revisionHistoryOf(service);
+  if (isRolledOut(service)) {
+    if (!isUpdating(service) && !isPaused(service)) return isSuccessorUnschedulable;
+    if (isRestart) return !sameContainer(old.spec, service.spec?.task);
+  }
   const predatesStableSpec =
-    specHistory.previousOutcome === "SPEC_STABLE" &&
+    revisions.find(({ number }) => number === previous)?.outcome === "REVISION_COMPLETED" &&
     specVersionOf(old) < (previousSpecVersion?.index ?? 0);
   return predatesStableSpec && !sameContainer(old.spec, previousSpec?.task);
-}
-
-function createCopy(service: Service, slot: Slot, old: Task, context: DecisionContext): Action {
-  const serviceWithOldSpec = {
-    ...service,
-    spec: service.spec && { ...service.spec, task: old.spec },
-  };
-  const { task } = createTask(serviceWithOldSpec, slot.key, "RUNNING", context, slot.tasks);
-  const { spec, specVersion, logDriver } = old;
-  return {
-    kind: "createTask",
-    task: { ...task, spec, specVersion, logDriver },
-    specVersion: specVersionOf(service),
-  };
 }
 
 // A spec changed while the service was stopped has no update monitoring it. A stand-in would mask its failure forever.

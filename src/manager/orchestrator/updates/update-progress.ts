@@ -1,12 +1,11 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
-import { restartPolicyOf } from "../../../model/defaults.ts";
 import { isNodeFault } from "../../../model/pressure.ts";
 import { reasonOf } from "../../../model/reasons.ts";
-import { routesOf } from "../../../model/routes/service-routes.ts";
 import { timestampMs } from "../../../model/time.ts";
 import { isUnreachable } from "../../../model/unreachable.ts";
 import { fitsNowhere } from "../handover/handover.ts";
+import { hasCrashed } from "../revisions/slot-health.ts";
 import { isRunning, type Slot } from "../slots.ts";
 import {
   endedByItself,
@@ -48,7 +47,7 @@ export function progressOf(service: Service, slot: Slot, monitorMs: number): Slo
     const hasSuccessor = slot.clean.length > 0; // `clean` tasks are live and match the current spec.
     return hasSuccessor ? { kind: "busy", isInherited: true } : { kind: "waiting" };
   }
-  const progress = progressOfTask(first, monitorMs);
+  const progress = progressOfTask(service, first, monitorMs);
   if (progress.kind === "busy" || runningAtMs(first) !== undefined) return progress;
   // The first attempt failed before it ran, so the old task may still be running. Each further attempt therefore counts
   // as updating the slot again.
@@ -59,7 +58,7 @@ export function progressOf(service: Service, slot: Slot, monitorMs: number): Slo
     // Once the old task is gone, a task that follows a crash is an ordinary restart.
     const isOrdinaryRestart = observedState(before) !== "REJECTED" && !slot.outdated;
     if (isOrdinaryRestart) break;
-    const attempt = progressOfTask(task, monitorMs);
+    const attempt = progressOfTask(service, task, monitorMs);
     // A failed attempt leaves the slot at the first attempt's stage. The newest failure is always carried along.
     const stage = attempt.failure ? progress : attempt;
     const failure: UpdateFailure | undefined = attempt.failure ?? latest.failure;
@@ -69,20 +68,14 @@ export function progressOf(service: Service, slot: Slot, monitorMs: number): Slo
   return latest;
 }
 
-function progressOfTask(task: Task, monitorMs: number): SlotProgress {
+function progressOfTask(service: Service, task: Task, monitorMs: number): SlotProgress {
   const upAtMs = runningAtMs(task);
   if (endedByItself(task)) {
     const endMs = observedAtMs(task);
-    const isSuccessfulOneShot =
-      observedState(task) === "COMPLETE" &&
-      restartPolicyOf(task.spec).condition === "RESTART_NONE" &&
-      routesOf(task.serviceAnnotations?.labels).length === 0;
-    const countsAsFailure =
-      observedState(task) === "FAILED" || upAtMs === undefined || endMs - upAtMs <= monitorMs;
     return {
       kind: "tried",
       atMs: Math.min(endMs, upAtMs ?? endMs),
-      ...(countsAsFailure && !isSuccessfulOneShot
+      ...(hasCrashed(service, task, monitorMs)
         ? { failure: { taskId: task.id, atMs: endMs } }
         : {}),
     };

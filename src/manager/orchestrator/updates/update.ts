@@ -8,11 +8,18 @@ import { fitsNowhere } from "../handover/handover.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
 import { nodeFaultRetryAtMs } from "../node-faults.ts";
 import { mayRestart } from "../restart-policy.ts";
+import { planFallback } from "../revisions/fallback.ts";
+import { recoverRollbackTarget } from "../revisions/older-versions/lost-target.ts";
+import { outcomeAtCompletion } from "../revisions/outcome.ts";
+import { planRecovery } from "../revisions/recovery.ts";
 import { isRunning, type Slot } from "../slots.ts";
-import { planFallback } from "../stability/fallback.ts";
-import { recoverRollbackTarget } from "../stability/older-versions/lost-target.ts";
-import { outcomeAtCompletion } from "../stability/spec-outcome.ts";
-import { endedByItself, observedAtMs, specVersionOf, stopTask } from "../task-queries.ts";
+import {
+  createdAtMs,
+  endedByItself,
+  observedAtMs,
+  specVersionOf,
+  stopTask,
+} from "../task-queries.ts";
 import type { GateVerdict } from "../update-gate.ts";
 import {
   activeUpdateConfigOf,
@@ -29,6 +36,7 @@ import {
   isUpdating,
   startedAtMs,
 } from "../update-status.ts";
+import { type Alternation, alternationOf } from "./alternation.ts";
 import { heldAfterFailure, heldHandovers } from "./held-handovers.ts";
 import type { Reservation } from "./reserved-slots.ts";
 import { inUpdateOrder, reserveSlots } from "./reserved-slots.ts";
@@ -50,6 +58,7 @@ export interface UpdatePlan {
   readonly actions: Action[];
   /** The slots whose old task must not stop yet. */
   readonly held?: ReadonlySet<Slot>;
+  readonly alternation?: Alternation | undefined;
 }
 
 /**
@@ -131,18 +140,24 @@ function planPause(service: Service, slots: readonly Slot[], nowMs: number): Upd
   const held = isPausedByFailure(service)
     ? heldAfterFailure(service, slots, nowMs)
     : new Set<Slot>();
+  const alternation = alternationOf(service, slots, nowMs);
+  // The task has been waiting for its turn since before the old task was restarted, and no old task works yet.
+  const awaitsTurn = ({ dirty }: Slot, task: Task) =>
+    alternation?.worksOld === false && dirty.every((old) => createdAtMs(old) > createdAtMs(task));
   // Withdraw successors that would take over despite the pause, once the old task crashes or capacity frees up.
   const isWithdrawn = (slot: Slot, task: Task) =>
-    (held.has(slot) && task.desiredState === "READY") || reasonOf(task)?.kind === "no-node";
+    (held.has(slot) && task.desiredState === "READY" && !awaitsTurn(slot, task)) ||
+    reasonOf(task)?.kind === "no-node";
   const unstarted = slots
     .filter((slot) => slot.outdated && isSlotWorking(slot))
     .flatMap((slot) => slot.clean.filter((task) => isWithdrawn(slot, task)));
   const actions = [
     ...unstarted.map(stopTask),
     ...planFallback(service, slots, nowMs),
+    ...planRecovery(service, slots, nowMs),
     ...recoverRollbackTarget(service, slots),
   ];
-  return { actions, held };
+  return { actions, held, alternation };
 }
 
 interface Limits {

@@ -1,4 +1,3 @@
-import { must } from "../../../base/assert.ts";
 import type { Admission } from "../../../manager/control/admission.ts";
 import { checkUnused } from "../../../manager/control/secrets-and-configs.ts";
 import { legacyMountsOf } from "../../../model/host-paths/older-versions/legacy-mounts.ts";
@@ -25,7 +24,7 @@ import { changeContent } from "./file-rollout.ts";
 
 /** Checks writes to stacks that have an expiry time. */
 const expiries: Admission = {
-  beforeRequest(tx, requested, stored) {
+  beforeRequest(tx, requested, { stored }) {
     if (stored === undefined) admitNewService(tx, stackOfSpec(requested));
     return [];
   },
@@ -43,8 +42,8 @@ const routes: Admission = {
  * held back from running until a later write resolves the conflict, so that the two never write to the same data.
  */
 const handovers: Admission = {
-  beforeRequest: (tx, requested, stored) =>
-    requested ? checkServiceEdit(tx, requested) : checkRollback(tx, must(stored, "the service")),
+  beforeRequest: (tx, requested, { stored, isRollback }) =>
+    stored && isRollback ? checkRollback(tx, stored, requested) : checkServiceEdit(tx, requested),
   afterCreate: (tx, id, { dockerDeploy }) => dockerDeploy && holdBack(tx, id, dockerDeploy),
   afterUpdate: (tx, { id }, { dockerDeploy }) => endHolds(tx, id, dockerDeploy),
   afterRemove: (tx, { id }) => endHolds(tx, id),

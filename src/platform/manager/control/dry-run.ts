@@ -21,6 +21,7 @@ import { requireServiceFeatures } from "../../../manager/features/admit.ts";
 import type { DecisionContext } from "../../../manager/orchestrator/new-task.ts";
 import { nodesOf } from "../../../manager/orchestrator/node-list.ts";
 import { reconcileService } from "../../../manager/orchestrator/reconcile-service.ts";
+import { isPaused } from "../../../manager/orchestrator/update-status.ts";
 import { stayingTasks } from "../../../manager/orchestrator/updates/staying-tasks.ts";
 import { withFollowedTag } from "../../../model/images/followed-tag.ts";
 import { withStoredLogin } from "../../../model/images/stored-login.ts";
@@ -139,10 +140,9 @@ function planPreview(
     ...trafficWarnings(spec),
   ];
   const base = { name, refusal, service: changed, warnings };
-  // A service without a change stays as it is, even in a paused update.
-  if (existing !== undefined && sameServiceSpec(spec, existing.spec)) {
-    const { specVersion, updateStatus, previousSpec } = existing;
-    const unchanged = { ...changed, specVersion, updateStatus, previousSpec };
+  // A service without a change stays as it is, unless the write resumes its paused update.
+  if (existing !== undefined && !isPaused(existing) && sameServiceSpec(spec, existing.spec)) {
+    const unchanged = { ...existing, spec, jobStatus: changed.jobStatus };
     return { ...base, ...planTasks(unchanged, tasks, nodes, context) };
   }
   const staying = stayingTasks(changed, tasks, nodes);
@@ -207,6 +207,7 @@ function simulateService(
       ...existing,
       spec,
       previousSpec: existing.spec,
+      revisionHistory: null,
       specVersion,
       updateStatus: null,
       jobStatus,

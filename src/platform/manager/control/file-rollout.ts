@@ -9,8 +9,9 @@ import {
 import { isPendingDelete } from "../../../manager/common/resolve.ts";
 import type { ChangedFile, FileUpdate } from "../../../manager/control/admission.ts";
 import { checkVariables } from "../../../manager/control/service-references.ts";
-import { withUpdatedSpec } from "../../../manager/orchestrator/stability/replace-spec.ts";
-import { assessSpec } from "../../../manager/orchestrator/stability/spec-outcome.ts";
+import type { Authorship } from "../../../manager/orchestrator/revisions/next-history.ts";
+import { withUpdatedSpec } from "../../../manager/orchestrator/revisions/replace-spec.ts";
+import { rolloutStateOf } from "../../../manager/orchestrator/rollout-state.ts";
 import { nameOf, specName } from "../../../model/object-name.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
 import type { Transaction } from "../../../store/store-view.ts";
@@ -26,7 +27,7 @@ export function rollOut(
   table: FileTable,
   id: string,
   isChosen: (service: Service) => boolean,
-  nowMs: number,
+  write: Authorship,
 ): { readonly updated: Service[]; readonly skipped: Service[] } {
   const name = nameOf(must(tx.get(table, id), `the ${table}`));
   const otherVersionIds = new Set(versionsOf(tx, table, name).map((version) => version.id));
@@ -40,7 +41,10 @@ export function rollOut(
     const before = must(service.spec, "the service's spec");
     const spec = withFileIds(before, table, ([used]) => (otherVersionIds.has(used) ? id : used));
     checkVariables(tx, spec);
-    tx.update("service", withUpdatedSpec(service, spec, assessSpec(tx, service, nowMs), nowMs));
+    tx.update(
+      "service",
+      withUpdatedSpec(service, spec, rolloutStateOf(tx, service, write.nowMs), write),
+    );
   }
   return { updated, skipped: consumers.filter((service) => !updated.includes(service)) };
 }
@@ -67,7 +71,7 @@ export function changeContent(
     table,
     id,
     (service) => isOutsideDeploy(service) && isAllowed(service),
-    context.nowMs,
+    { nowMs: context.nowMs, author: byHand?.user ?? "" },
   );
   if (isChanged) recordManualChange(tx, table, stored.spec, byHand, context.nowMs);
   const updatedServices = namesOf(updated);

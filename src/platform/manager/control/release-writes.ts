@@ -11,6 +11,7 @@ import { validateNetworkSpec } from "../../../model/validate/network.ts";
 import { validateServiceSpec } from "../../../model/validate/service.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { ClusterImageInventory } from "../images/image-inventory.ts";
+import { releaseAuthorship } from "../releases/authorship.ts";
 import type { Writes } from "../releases/writes.ts";
 import { routeWarnings } from "../routes/route-warnings.ts";
 import { admissions } from "./admissions.ts";
@@ -47,7 +48,13 @@ export function releaseWrites(): Writes {
     createService(tx, id, spec, nowMs) {
       validateServiceSpec(spec);
       return [
-        ...writeNewService(tx, id, spec, { admissions, nowMs }, origin),
+        ...writeNewService(
+          tx,
+          id,
+          spec,
+          { admissions, ...releaseAuthorship(tx, spec, nowMs) },
+          origin,
+        ),
         ...warningsOf(tx, id, nowMs),
       ];
     },
@@ -57,13 +64,17 @@ export function releaseWrites(): Writes {
         tx,
         { ...service, ...origin },
         { spec, registryAuthFrom: "spec", restartsUpdate: true },
-        { admissions, nowMs },
+        { admissions, ...releaseAuthorship(tx, spec, nowMs) },
       );
       return [...warnings, ...warningsOf(tx, service.id, nowMs, service.spec)];
     },
     rollBackService: (tx, service, spec, nowMs) =>
-      writeRollback(tx, service, spec, { admissions, nowMs }),
+      writeRollback(tx, service, spec, { admissions, ...releaseAuthorship(tx, spec, nowMs) }),
     removeService: (tx, service) => writeRemoval(tx, service, admissions),
-    rollOutFile: rollOut,
+    rollOutFile(tx, table, id, isChosen, nowMs) {
+      // The services belong to other stacks or are not in the release, so they get only its author.
+      const { author = "" } = releaseAuthorship(tx, tx.get(table, id)?.spec, nowMs);
+      return rollOut(tx, table, id, isChosen, { nowMs, author });
+    },
   };
 }

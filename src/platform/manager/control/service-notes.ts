@@ -85,7 +85,7 @@ async function addWarnings<A extends { service: Service | null; warnings: string
 
 /**
  * Sets `previousSpec` to the spec just before this write, which warnings compare against. The stored `previousSpec` may
- * be an older one: the last that was stable.
+ * be an older one: the rollback target.
  */
 export function withSpecBeforeWrite(service: Service, before: ServiceSpec | null): Service {
   return { ...service, previousSpec: before };

@@ -5,10 +5,11 @@ import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { FileTable } from "../../../manager/common/file-references.ts";
-import { assessSpec } from "../../../manager/orchestrator/stability/spec-outcome.ts";
+import { withRecordedSpec } from "../../../manager/orchestrator/revisions/replace-spec.ts";
+import { rolloutStateOf } from "../../../manager/orchestrator/rollout-state.ts";
 import { requestedPathsOf } from "../../../model/handover/storages.ts";
+import { stableSpecOf } from "../../../model/specs/revisions.ts";
 import { sameRuntimeSpec, sameServiceSpec } from "../../../model/specs/same-specs.ts";
-import { rollbackTargetOf } from "../../../model/specs/spec-history.ts";
 import { withStopped } from "../../../model/stopped-service.ts";
 import { toTimestamp } from "../../../model/time.ts";
 import type { StoreView, Transaction } from "../../../store/store-view.ts";
@@ -18,6 +19,7 @@ import { checkChangedDrivers } from "../data/volumes/changed-drivers.ts";
 import { makeCurrent } from "../stacks/file-versions/versions.ts";
 import { stackMask } from "../stacks/variables/hidden.ts";
 import { storeChangedVariables } from "../stacks/variables/release-inputs.ts";
+import { releaseAuthorship } from "./authorship.ts";
 import { withDamageLeft } from "./damage.ts";
 import { undoTargetOf } from "./databases.ts";
 import { type Failure, hasSpec, runsOnce, serviceOfStep } from "./evaluate-step.ts";
@@ -83,7 +85,7 @@ export function writeStep(
     return { serviceId: id, warnings: writes.createService(tx, id, spec, nowMs) };
   }
   if (step.action === "STEP_RECORD")
-    return { serviceId, warnings: setSpecWithoutRun(tx, service, spec) };
+    return { serviceId, warnings: setSpecWithoutRun(tx, service, spec, isRollback, nowMs) };
   // `updateService` checks for changed volume drivers, but `rollBackService` does not. So check here, because the
   // earlier release may have used a different driver.
   if (isRollback) checkChangedDrivers(tx, { id: serviceId, spec }, service.spec);
@@ -157,11 +159,11 @@ function beginStep(
 function specToUndoTo(view: StoreView, step: ReleaseStep, nowMs: number): ServiceSpec | null {
   const service = serviceOfStep(view, step);
   if (service === undefined) return null;
-  const { outcome, isRollingOut } = assessSpec(view, service, nowMs);
+  const { outcome, isRollingOut } = rolloutStateOf(view, service, nowMs);
   // A retry reruns the current spec, and its undo leaves that spec in place.
   const prefersPreviousSpec =
-    isRollingOut && outcome !== "SPEC_STABLE" && step.action !== "STEP_RETRY";
-  return (prefersPreviousSpec && rollbackTargetOf(service)) || service.spec;
+    isRollingOut && outcome !== "REVISION_COMPLETED" && step.action !== "STEP_RETRY";
+  return (prefersPreviousSpec && stableSpecOf(service)) || service.spec;
 }
 
 function undoAndRecordStep(
@@ -238,15 +240,22 @@ function undoStep(
   }
   // A job, or a script that had already completed, gets its spec back without running again.
   const isOneShot = runsOnce(steps, step) || (step.hadCompleted && isAtRest(tx, service));
-  if (isOneShot) setSpecWithoutRun(tx, service, withCurrentRun(service, before));
+  if (isOneShot) setSpecWithoutRun(tx, service, withCurrentRun(service, before), true, nowMs);
   else if (action !== "STEP_RETRY" && !sameServiceSpec(before, service.spec))
     writes.rollBackService(tx, service, before, nowMs);
   return serviceId;
 }
 
 // Changes a job's spec without starting a run. The spec version is unchanged, so the orchestrator sees no update.
-function setSpecWithoutRun(tx: Transaction, service: Service, spec: ServiceSpec): string[] {
-  tx.update("service", { ...service, spec });
+function setSpecWithoutRun(
+  tx: Transaction,
+  service: Service,
+  spec: ServiceSpec,
+  isRollback: boolean,
+  nowMs: number,
+): string[] {
+  const write = { ...releaseAuthorship(tx, spec, nowMs), isRollback };
+  tx.update("service", withRecordedSpec(service, spec, rolloutStateOf(tx, service, nowMs), write));
   return [];
 }
 

@@ -7,13 +7,12 @@ import { isPrepared } from "../../../manager/orchestrator/handover/handover.ts";
 import {
   earliestProofMs,
   slotHealthOf,
-} from "../../../manager/orchestrator/stability/slot-health.ts";
-import { assessSpec } from "../../../manager/orchestrator/stability/spec-outcome.ts";
+} from "../../../manager/orchestrator/revisions/slot-health.ts";
 import { isDatabase } from "../../../model/database.ts";
 import { healthTimeMs } from "../../../model/health-time.ts";
 import { hasSucceeded, releasesOf } from "../../../model/releases.ts";
 import { withDatabaseImageOf } from "../../../model/specs/database-image.ts";
-import { rollbackTargetOf } from "../../../model/specs/spec-history.ts";
+import { stableSpecOf } from "../../../model/specs/revisions.ts";
 import { timestampMs } from "../../../model/time.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { desiredSlots } from "../service-health/desired-slots.ts";
@@ -121,11 +120,7 @@ function oldestReleaseWith(
 function specThatRan(view: StoreView, service: Service, nowMs: number): ServiceSpec | null {
   if (!isDatabase(service.spec)) return null;
   if (hasSuccessfulSlot(view, service, nowMs)) return service.spec;
-  // The current tasks prove nothing, so consult the history of the spec.
-  const assessment = assessSpec(view, service, nowMs);
-  const isStable = assessment.outcome === "SPEC_STABLE" && !assessment.isSuspect;
-  const wasOnceHealthy = assessment.hasWorked && hasHealthCheck(service);
-  return isStable || wasOnceHealthy ? service.spec : rollbackTargetOf(service);
+  return stableSpecOf(service);
 }
 
 function hasHealthCheck({ spec }: Service): boolean {

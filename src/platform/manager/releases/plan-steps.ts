@@ -235,7 +235,13 @@ function hasDoneWork(view: StoreView, service: Service, spec: ServiceSpec): bool
 function keepsTasks(view: StoreView, service: Service, spec: ServiceSpec): boolean {
   // No task has this spec version, which forces a comparison by spec content.
   const specVersion = { index: Number.MAX_SAFE_INTEGER };
-  const updated = { ...service, spec, specVersion, previousSpec: service.spec };
+  const updated = {
+    ...service,
+    spec,
+    specVersion,
+    previousSpec: service.spec,
+    revisionHistory: null,
+  };
   const tasks = desiredSlots(view, service).slots.flatMap((slot) => slot.tasks);
   return tasks.length > 0 && stayingTasks(updated, tasks, nodesOf(view)).size === tasks.length;
 }

@@ -17,6 +17,7 @@ import { awaitsFirstRun } from "../../../model/job-schedule.ts";
 import { updateReasonOf } from "../../../model/reasons.ts";
 import { releasesOf, stackOfSpec } from "../../../model/releases.ts";
 import { isJob } from "../../../model/service-mode.ts";
+import { currentRevisionOf } from "../../../model/specs/revisions.ts";
 import { sameTaskSpec } from "../../../model/specs/same-specs.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { type DesiredSlots, desiredSlots, lackOfNodes } from "./desired-slots.ts";
@@ -166,8 +167,9 @@ function updateFaultOf(service: Service, stalledMs: number): UpdateFault | undef
   const { kind, taskId = "" } = updateReasonOf(service) ?? {};
   if (isPaused(service))
     return kind === "on-request" ? { kind: "held" } : { kind: "paused", taskId };
-  // A null `previousSpec` marks an automatic rollback: a manual one retains the spec that it undoes.
-  if (service.previousSpec === null || kind === "rollback-failed") {
+  const isAutomatic =
+    currentRevisionOf(service).cause === "CAUSE_AUTOMATIC_ROLLBACK" && kind !== "on-request";
+  if (isAutomatic || kind === "rollback-failed") {
     if (isRollback(service)) return { kind: "rolling-back", taskId };
     if (service.updateStatus?.state === "ROLLBACK_COMPLETED")
       return { kind: "rolled-back", taskId };

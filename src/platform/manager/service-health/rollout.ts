@@ -18,7 +18,9 @@ import { restartPolicyOf } from "../../../model/defaults.ts";
 import { slowStartAllowanceMs, slowStartMs } from "../../../model/health-time.ts";
 import { isNodeFault } from "../../../model/pressure.ts";
 import { waitReasonOf } from "../../../model/reasons.ts";
+import { isRouted } from "../../../model/routes/service-routes.ts";
 import { isJob } from "../../../model/service-mode.ts";
+import { currentRevisionOf } from "../../../model/specs/revisions.ts";
 import { servesUnreachable } from "../../../model/unreachable.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { withVolumeNote } from "../data/volumes/task-notes.ts";
@@ -117,10 +119,16 @@ export function failuresOf(service: Service, { tasks }: Slot): Task[] {
   );
 }
 
-// A service with a long restart delay also counts as completed between its runs.
+// A periodic service also counts as completed between its runs.
 function hasCompleted(service: Service, { tasks, clean: upToDateTasks, finished }: Slot): boolean {
   const last = tasks.findLast(hasEnded);
-  if (last === undefined || observedState(last) !== "COMPLETE" || hasFailed(last)) return false;
+  if (last === undefined || observedState(last) !== "COMPLETE") return false;
+  // A new service that keeps exiting is more likely a mistake, which its first deploy reports.
+  const isExpected =
+    service.previousSpec !== null &&
+    currentRevisionOf(service).expectsExit &&
+    !isRouted(service.spec);
+  if (hasFailed(last) && !isExpected) return false;
   if (finished) return last === tasks.at(-1);
   return (
     specVersionOf(last) === specVersionOf(service) &&

@@ -10,6 +10,11 @@ import { hostNetwork } from "../../../model/networks/host-network.ts";
 import { specName } from "../../../model/object-name.ts";
 import { filesOfRoutes, type RouteFile } from "../../../model/routes/route-options.ts";
 import { routesOf } from "../../../model/routes/service-routes.ts";
+import {
+  revisionHistoryOf,
+  specAfterRollback,
+  specOfRevision,
+} from "../../../model/specs/revisions.ts";
 import type { ClusterApi } from "../../backend/cluster-api.ts";
 import { noFilters } from "../../translate/cluster/list-filters.ts";
 import { withDefaults } from "../../translate/services/service-defaults.ts";
@@ -111,7 +116,10 @@ export async function authorizeDryRunSpec(
   await authorizeSpec(cluster, deployer, { ...spec, task: { ...task, networks, container } });
 }
 
-/** Authorizes the spec that `service` would have after an update or a rollback, and returns the request to send. */
+/**
+ * Authorizes the spec that `service` would have after an update or a rollback, and returns the request to send. For a
+ * rollback, `service` must have the specs of its revisions.
+ */
 export async function authorizeUpdate(
   cluster: ClusterApi,
   deployer: Deployer,
@@ -125,8 +133,12 @@ export async function authorizeUpdate(
   const pinned = { ...request, serviceId: service.id };
   const current = must(service.spec, "the service's spec");
   if (request.rollback) {
-    if (service.previousSpec !== null) await authorizeSpec(cluster, deployer, service.previousSpec);
-    return pinned;
+    const rollbackTo = Number(request.rollbackTo ?? 0);
+    const restored =
+      rollbackTo > 0 ? specOfRevision(service, rollbackTo) : specAfterRollback(service);
+    if (restored !== null) await authorizeSpec(cluster, deployer, restored);
+    // The outcome of a scaling changes the target, but not the version that the request names.
+    return { ...pinned, authorizedTarget: rollbackTo || revisionHistoryOf(service).target };
   }
   const spec = onlyScales(current, request.spec)
     ? request.spec

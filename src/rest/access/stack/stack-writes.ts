@@ -20,8 +20,8 @@ export function stackWrites(cluster: ClusterApi, deployer: Deployer): Partial<Cl
     deployer.requireOwn(`change the ${kind}`, object?.spec);
     return must(object, `the ${kind}`);
   };
-  const getOwnedService = async (ref = "") =>
-    requireOwned("service", (await cluster.getService({ ref })).service);
+  const getOwnedService = async (ref = "", withRevisions = false) =>
+    requireOwned("service", (await cluster.getService({ ref, withRevisions })).service);
   const getOwnedNetwork = async (ref = "") =>
     requireOwned("network", (await cluster.getNetwork({ ref })).network);
   const getOwnedSecret = async (ref = "") =>
@@ -46,7 +46,7 @@ export function stackWrites(cluster: ClusterApi, deployer: Deployer): Partial<Cl
         await authorizeUpdate(
           cluster,
           deployer,
-          await getOwnedService(request.serviceId),
+          await getOwnedService(request.serviceId, request.rollback),
           fullRequest,
         ),
       );

@@ -67,7 +67,9 @@ function textOf({ fact, stack, services: [service] = [], node, volume }: Entry):
       return `Release ${fact.number} of stack ${stack} ${outcomeText(fact, "was deployed", " and was undone")}`;
     case "request": {
       const details = Object.entries(fact.details).map(([key, value]) =>
-        key === "rollback" ? "rolled back" : `${key} ${value}`,
+        key === "rollback"
+          ? `rolled back${Number(value) > 0 ? ` to revision ${value}` : ""}`
+          : `${key} ${value}`,
       );
       const template = journalActions[fact.route]?.text ?? `${fact.route} %`;
       const text = template.replace("%", () => fact.name);

@@ -9,8 +9,9 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceCounts } from "../../../gen/skep/ServiceCounts.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { ServiceStanding } from "../../../gen/skep/ServiceStanding.ts";
-import { updateReasonOf } from "../../../model/reasons.ts";
-import { awaitsFallback, rollbackTargetOf } from "../../../model/specs/spec-history.ts";
+import { shownUpdateState, updateReasonOf } from "../../../model/reasons.ts";
+import { specAfterRollback } from "../../../model/specs/revisions.ts";
+import { awaitsFallback } from "../../../model/specs/spec-history.ts";
 import { objectJson } from "../fields/common.ts";
 import { nameFor, updateStateNames } from "../fields/enum-names.ts";
 import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";
@@ -34,15 +35,17 @@ export function serviceJson(service: Service, options: ServiceJsonOptions = {}):
   const { counts, insertsDefaults, swapForm } = options;
   const specJson = (spec: ServiceSpec) =>
     serviceSpecJson(insertsDefaults ? withDefaults(spec) : spec, swapForm);
+  // Without a target, the spec before the current one is shown, and marked as failed.
+  const target = specAfterRollback(service);
+  const previousSpec = target ?? service.previousSpec;
   return {
     ...objectJson(service.id, service.meta),
     Spec: service.spec === null ? emptySpec : specJson(service.spec),
-    ...(service.previousSpec && { PreviousSpec: specJson(service.previousSpec) }),
+    ...(previousSpec && { PreviousSpec: specJson(previousSpec) }),
     Endpoint: service.endpoint === null ? { Spec: {} } : endpointJson(service.endpoint),
     ...omitUndefined({
       UpdateStatus: updateStatusJson(service),
-      // A previous spec that has failed is not a rollback target.
-      PreviousSpecFailed: service.previousSpec && !rollbackTargetOf(service) ? true : undefined,
+      PreviousSpecFailed: previousSpec && !target ? true : undefined,
       Rebalancing: service.rebalancing ? true : undefined,
       Stopped: service.stopped ? true : undefined,
       Autoscale: autoscaleJson(service),
@@ -102,7 +105,7 @@ function updateStatusJson(service: Service): UpdateStatusJson | undefined {
   if (status === null || status.state === "UPDATE_NONE") return undefined;
   const reason = updateReasonOf(service);
   return omitUndefined({
-    State: nameFor(updateStateNames, status.state),
+    State: nameFor(updateStateNames, shownUpdateState(service)),
     StartedAt: status.startedAt === null ? undefined : timestampJson(status.startedAt),
     CompletedAt: status.completedAt === null ? undefined : timestampJson(status.completedAt),
     Message: status.message,

@@ -370,6 +370,19 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
       "--on-undo": [bad("--on-undo", "never", "ask, warn, refuse")],
     },
   },
+  "service history": {
+    rest: ["web"],
+    rows: { "--format": [bad("--format", "wide", "table, json")] },
+  },
+  "service rollback": {
+    rest: ["web"],
+    rows: {
+      "--to": [
+        bad("--to", "last", "the number of a revision"),
+        bad("--to", "0", "the number of a revision"),
+      ],
+    },
+  },
   "stack rollback": {
     rest: ["shop"],
     rows: {

@@ -153,11 +153,11 @@ describe("an update whose successors cannot be prepared", () => {
     assert.equal(service().updateStatus?.state, "ROLLBACK_PAUSED");
   });
 
-  it("does not return to the old spec once a stop-first successor was started", async () => {
+  it("returns to the old spec if nothing works after a stop-first successor was started", async () => {
     await deployed(one);
     await leader.deploy("web", specWith("fails", one));
     await pass(20);
-    assert.deepEqual(images(), []);
+    assert.deepEqual([images(), service().updateStatus?.state], [["v1"], "UPDATE_PAUSED"]);
   });
 
   it("pauses again if it is resumed in vain, and then replaces one task at a time", async () => {

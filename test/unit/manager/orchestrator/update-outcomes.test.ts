@@ -143,8 +143,7 @@ table(
         traffic: { watchedTaskId: "", failure: "task new1 answered badly" },
       }),
     ],
-    "is paused if the previous spec would answer the same": [[scaled, { reason: "badly" }], paused],
-    "is rolled back after a crash even then": [[scaled], having({ kind: "rollBack" })],
+    "is paused if the previous spec is of the same revision": [[scaled], paused],
     "is paused with its settings if it is a rollback": [
       [rollingBack],
       status({ state: "ROLLBACK_PAUSED", rollback: { parallelism: 3 } }),

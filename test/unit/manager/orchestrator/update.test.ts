@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { UpdateConfigInput } from "../../../../src/gen/skep/UpdateConfig.ts";
+import { specAfterRollback } from "../../../../src/model/specs/revisions.ts";
 import { specWith, ToyCluster } from "../../../support/raft/toy-cluster.ts";
 
 function given(config: UpdateConfigInput, replicas = 4): ServiceSpecInput {
@@ -137,7 +138,7 @@ describe("a rolling update", () => {
     assert.equal(cluster.service.updateStatus?.state, "ROLLBACK_PAUSED");
     assert.match(cluster.service.updateStatus?.message ?? "", /^rollback paused due to failure/);
     assert.equal(cluster.service.spec?.task?.container?.image, "v1");
-    assert.equal(cluster.service.previousSpec, null);
+    assert.equal(specAfterRollback(cluster.service), cluster.service.spec);
   });
 
   it("performs a rollback that a user requested", () => {

@@ -10,7 +10,6 @@ import { hasComposeSemantics, managedFoldersOf } from "../../../../model/mounts/
 import { specName } from "../../../../model/object-name.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
 import { isJob } from "../../../../model/service-mode.ts";
-import { rollbackTargetOf } from "../../../../model/specs/spec-history.ts";
 import { hasNamedVolumes } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { checkDatabaseServers } from "./databases.ts";
@@ -80,9 +79,13 @@ export function checkServiceEdit(view: StoreView, spec: ServiceSpec): string[] {
 }
 
 /** The warnings for `service rollback`. Throws FAILED_PRECONDITION if that would add a second writer. */
-export function checkRollback(view: StoreView, service: Service): string[] {
-  const [spec, previousSpec] = [service.spec, rollbackTargetOf(service)];
-  if (!previousSpec) return [];
+export function checkRollback(
+  view: StoreView,
+  service: Service,
+  previousSpec: ServiceSpec,
+): string[] {
+  const { spec } = service;
+  if (previousSpec === spec) return [];
   for (const path of requestedPathsOf(previousSpec)) {
     const isStillMounted = overlapsAny(path, requestedPathsOf(spec));
     if (isStillMounted) continue;

@@ -17,7 +17,8 @@ table(
   "the expiry of a stack without other services",
   (stored: Service | undefined) => {
     const tx = stateWith({ expiry: [{ id: "shop" }] });
-    for (const admission of admissions) admission.beforeRequest?.(tx, spec, stored);
+    for (const admission of admissions)
+      admission.beforeRequest?.(tx, spec, stored ? { stored } : {});
     return tx.get("expiry", "shop")?.id;
   },
   {

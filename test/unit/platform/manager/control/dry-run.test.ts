@@ -110,16 +110,14 @@ describe("a dry run of services", () => {
     assert.deepEqual(told(run([{ replicated: { replicas: 0 } }])), ["web:"]);
   });
 
-  it("leaves the old tasks of a paused update alone while the spec stays the same", () => {
+  it("replaces the old tasks of a paused update, which the same spec resumes", () => {
     const { run, seed } = world();
     const task = aTaskSpec({ container: { image: "new" } });
     const stored = aTaskSpec({ container: { image: "new", registryAuth: "login" } });
     const paused = { specVersion: { index: 9 }, updateStatus: { state: "UPDATE_PAUSED" } } as const;
     seed("service", aService({ spec: aServiceSpec({ task: stored }), ...paused }));
     seed("task", aTask());
-    assert.deepEqual(told(run([{ task }])), ["web: host1(kept)"]);
-    const labelled = { task, annotations: { name: "web", labels: { a: "b" } } };
-    assert.deepEqual(told(run([labelled])), ["web: host1"]);
+    assert.deepEqual(told(run([{ task }])), ["web: host1"]);
   });
 
   it("reuses the resources of replaced tasks, also with start-first updates", () => {

@@ -40,18 +40,26 @@ describe("a database in a release that goes back", () => {
       assert.deepEqual(cluster.services, ["db redis:1 [redis:1]", "web web:1 [web:1]"]);
     });
 
-  for (const way of ["an undo", "a rollback"])
-    it(`returns in ${way} from an image that fails after the monitor period`, async () => {
-      cluster.isHealed = true;
-      await cluster.request(stack("redis:bad", "web:2"));
-      await cluster.run(5);
-      if (way === "an undo") await cluster.control.cancelRelease({ stack: "shop" });
-      await cluster.run(12);
-      cluster.isHealed = false;
-      await cluster.finish();
-      if (way === "a rollback") await cluster.deploy({ isRollback: true });
-      assert.equal(cluster.services[0], "db redis:1 [redis:1]");
-    });
+  async function failAfterMonitor(isCancelled: boolean): Promise<void> {
+    cluster.isHealed = true;
+    await cluster.request(stack("redis:bad", "web:2"));
+    await cluster.run(5);
+    if (isCancelled) await cluster.control.cancelRelease({ stack: "shop" });
+    await cluster.run(12);
+    cluster.isHealed = false;
+    await cluster.finish();
+  }
+
+  it("returns in an undo from an image that fails while it is watched", async () => {
+    await failAfterMonitor(true);
+    assert.equal(cluster.services[0], "db redis:1 [redis:1]");
+  });
+
+  it("keeps an image in a rollback whose rollout had completed before it failed", async () => {
+    await failAfterMonitor(false);
+    const { warnings } = await cluster.request({ isRollback: true });
+    assert.match(warnings.join(), /keeps the image redis:bad.*--allow-downgrade/);
+  });
 
   it("is downgraded by a rollback only on request", async () => {
     await cluster.deploy(stack("redis:2", "web:2"));

@@ -43,7 +43,11 @@ describe("a rollback to a volume that was taken from its service", () => {
       const ofStack = (isRollback: boolean) =>
         checkStackEdit(cluster.view, "", specs, [], { isRollback });
       const { warnings, changes } = ofStack(true);
-      for (const texts of [checkRollback(cluster.view, service), warnings, changes])
+      for (const texts of [
+        checkRollback(cluster.view, service, must(service.previousSpec, "the spec")),
+        warnings,
+        changes,
+      ])
         assert.match(texts.join(), isWarned ? deleted : /^$/);
       assert.deepEqual(ofStack(false).warnings, []);
     });

@@ -1,4 +1,5 @@
 import { stackLabel } from "../../../../../../src/api/syntax/stack-label.ts";
+import { must } from "../../../../../../src/base/assert.ts";
 import type { Service } from "../../../../../../src/gen/skep/Service.ts";
 import type { TaskInput } from "../../../../../../src/gen/skep/Task.ts";
 import type { VolumeInput } from "../../../../../../src/gen/skep/Volume.ts";
@@ -185,8 +186,9 @@ table(
 table(
   "the rollback of a service to a volume",
   ([present, others]: [Service, Service[]]) => {
-    const service = { ...present, previousSpec: old().spec };
-    return checkRollback(stateWithData({ service: [service, ...others] }), service);
+    const previousSpec = must(old().spec, "the spec");
+    const service = { ...present, previousSpec };
+    return checkRollback(stateWithData({ service: [service, ...others] }), service, previousSpec);
   },
   {
     "is refused while its successor holds the volume": [

@@ -1,0 +1,49 @@
+import type { ServiceSpecJson } from "./service.ts";
+
+/** An entry of GET /services/{id}/revisions, which lists the newest first. Not part of Docker's API. */
+export interface RevisionJson {
+  readonly Number: number;
+  /** "open" until the tasks have passed the monitor period or exited with 0, or the rollout has failed. */
+  readonly Outcome: "open" | "completed" | "failed";
+  readonly CreatedAt: string;
+  /** "" if Skep made the revision, or if the user is not known. */
+  readonly Author: string;
+  /** The number of the stack's release that made the revision, or 0. */
+  readonly Release: number;
+  readonly Cause: "update" | "rollback" | "automatic-rollback" | "abandoned-rollback";
+  /** The revision whose spec a rollback has restored, or 0. */
+  readonly Restores: number;
+  /** A rollback replaced the revision while it was failing, so it is not the target of a later one. */
+  readonly LeftFailing: boolean;
+  readonly IsCurrent: boolean;
+  /** A rollback without a number restores this revision. For the current one, it undoes a scaling or changes nothing. */
+  readonly IsTarget: boolean;
+  /** The names of the fields that differ from the revision before, if that is retained. */
+  readonly Changes: readonly string[];
+  readonly Spec: ServiceSpecJson;
+}
+
+const changesShownMax = 4;
+
+/** How a revision came about, such as "release 7: Image, Env[MODE]". */
+export function describeRevision(revision: RevisionJson): string {
+  const { Number: number, Release, Cause, Restores, Changes } = revision;
+  const target = Restores > 0 ? ` to ${Restores}` : "";
+  const causes = {
+    update: number === 1 ? "created" : "",
+    rollback: `rollback${target}`,
+    "automatic-rollback": `automatic rollback${target}`,
+    "abandoned-rollback": `return${target} after a failed rollback`,
+  };
+  const more = Changes.length - changesShownMax;
+  const fields = [...Changes.slice(0, changesShownMax), ...(more > 0 ? [`${more} more`] : [])];
+  const origin = [Release > 0 ? `release ${Release}` : "", causes[Cause]].filter(Boolean);
+  return [origin.join(", "), fields.join(", ")].filter(Boolean).join(": ");
+}
+
+/** What a revision means for a rollback: "current", "rollback target", "left failing" or "". */
+export function revisionRole(revision: RevisionJson): string {
+  if (revision.IsCurrent) return "current";
+  if (revision.IsTarget) return "rollback target";
+  return revision.LeftFailing && revision.Outcome !== "failed" ? "left failing" : "";
+}

@@ -1,0 +1,56 @@
+import type { Command } from "commander";
+import { stackLabel } from "../../api/syntax/stack-label.ts";
+import { describeRevision, type RevisionJson, revisionRole } from "../../api/wire/revision.ts";
+import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
+import { formatAge, parseTime } from "../output/units.ts";
+import { type OpenSession, printList, type Session } from "../session.ts";
+import { redactStoredValues } from "../stacks/stored-values.ts";
+import { type Column, checkFormat, formatHelp } from "../text/list.ts";
+
+const columns: readonly Column[] = [
+  ["REVISION", "Number"],
+  ["OUTCOME", "Outcome"],
+  ["ROLE", "Role"],
+  ["CREATED", "Created"],
+  ["BY", "Author"],
+  ["IMAGE", "Image"],
+  ["DESCRIPTION", "Description"],
+  ["CREATED AT", "CreatedAt", "hidden"],
+  ["RELEASE", "Release", "hidden"],
+];
+
+/** Adds `skep service history`. */
+export function addServiceHistory(service: Command, open: OpenSession): void {
+  service
+    .command("history")
+    .description("List the revisions of a service, newest first")
+    .argument("<service>")
+    .option("--format <format>", formatHelp)
+    .action((name: string, options: { format?: string }) => listHistory(open(), name, options));
+}
+
+async function listHistory(session: Session, name: string, options: { format?: string }) {
+  checkFormat(options.format);
+  const revisions = await session.client.services
+    .revisions(name)
+    .catch(explainOldDaemon("skep service history"));
+  const stack = revisions[0]?.Spec.Labels[stackLabel];
+  if (stack) await redactStoredValues(session, stack);
+  const rows = revisions.map((revision) => rowOf(revision, session.now()));
+  printList(session, columns, rows, options);
+}
+
+function rowOf(revision: RevisionJson, nowMs: number): string[] {
+  const { Outcome, CreatedAt, Author, Release, Spec } = revision;
+  return [
+    String(revision.Number),
+    Outcome,
+    revisionRole(revision),
+    formatAge(nowMs - parseTime(CreatedAt)),
+    Author,
+    Spec.TaskTemplate.ContainerSpec?.Image?.replace(/@.*/, "") ?? "",
+    describeRevision(revision),
+    CreatedAt,
+    Release > 0 ? String(Release) : "",
+  ];
+}

@@ -1,0 +1,121 @@
+import type { Command } from "commander";
+import { stackLabel } from "../../api/syntax/stack-label.ts";
+import type { RevisionJson } from "../../api/wire/revision.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
+import { invalidArgument } from "../../base/errors.ts";
+import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
+import { ignoring } from "../../client/routes/api-error.ts";
+import { invalid } from "../../project/values/values.ts";
+import { withChangeGuardFlags } from "../guard/choose-action.ts";
+import { guardedWrite } from "../guard/guarded-writes.ts";
+import { redactDiff, type ValueFlags, withValueFlag } from "../output/redact-values.ts";
+import { waitForService } from "../rollout/wait.ts";
+import type { OpenSession, Session } from "../session.ts";
+import { readMask } from "../stacks/stored-values.ts";
+import { kebabCase } from "./field-flags.ts";
+import type { ServiceFlags } from "./flags.ts";
+import { rollbackChanges } from "./rollback-preview.ts";
+
+type RollbackFlags = ServiceFlags & ValueFlags & { readonly to?: string };
+
+/** Adds `skep service rollback`. */
+export function addServiceRollback(service: Command, open: OpenSession): void {
+  withValueFlag(withChangeGuardFlags(service.command("rollback")))
+    .description("Restore an earlier revision of a service")
+    .argument("<service>")
+    .option(
+      "--to <revision>",
+      "a number from `service history` (default: the newest other completed revision)",
+    )
+    .option("-d, --detach", "do not wait until the service has converged")
+    .option("-q, --quiet", "do not show progress")
+    .action(async (name: string, flags: RollbackFlags) => rollbackService(open(), name, flags));
+}
+
+/** Runs `service rollback` and `service update --rollback`. */
+export async function rollbackService(
+  session: Session,
+  name: string,
+  flags: RollbackFlags,
+): Promise<void> {
+  checkRollback(flags);
+  const to = flags.to === undefined ? undefined : parseRevision(flags.to);
+  const service = await session.client.services.inspect(name);
+  const listed = session.client.services.revisions(service.ID);
+  // Without --to, the command also works with dockerd and older managers, which have no revisions.
+  const revisions = await (to === undefined
+    ? listed.catch(ignoring(403, 404, 501))
+    : listed.catch(explainOldDaemon("skep service rollback --to")));
+  const target = revisions?.find((revision) =>
+    to === undefined ? revision.IsTarget : revision.Number === to,
+  );
+  const summary = target && (await summaryOf(session, service, target, flags));
+  const { Warnings } = await guardedWrite(
+    session,
+    flags,
+    (extras) =>
+      session.client.services.update(service.ID, service.Spec, {
+        ...extras,
+        version: service.Version.Index,
+        rollback: to ?? "previous",
+      }),
+    { noun: "rollback" },
+  );
+  if (summary) session.note?.(summary);
+  for (const warning of Warnings ?? []) session.warn(warning);
+  session.print(name);
+  if (flags.detach !== true) {
+    await waitForService(session, service.ID, { quiet: flags.quiet ?? false, rollback: true });
+  }
+}
+
+/** Names the target, and lists what differs. "" if nothing does, which the daemon reports itself. */
+async function summaryOf(
+  session: Session,
+  service: ServiceJson,
+  target: RevisionJson,
+  flags: RollbackFlags,
+): Promise<string> {
+  const { Name, Labels } = service.Spec;
+  const chosen = flags.to === undefined ? undefined : target;
+  const changes = await rollbackChanges(session.client, service, chosen);
+  if (changes.length === 0) return "";
+  const heading = target.IsCurrent
+    ? `Undoing the last scaling of ${Name}, which stays at revision ${target.Number}:`
+    : `Rolling back ${Name} to revision ${target.Number} (${target.Outcome}):`;
+  const diff = redactDiff(changes.map((line) => `  ${line}`).join("\n"), flags);
+  const stack = Labels[stackLabel];
+  return `${heading}\n${stack ? (await readMask(session, stack))(diff) : diff}`;
+}
+
+function parseRevision(text: string): number {
+  if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
+  throw invalid("--to", text, "the number of a revision, which `skep service history` lists");
+}
+
+const onByDefault = { resolveImage: true, healthcheck: true };
+
+// A rollback restores a spec unchanged, so it cannot be combined with other flags.
+function checkRollback(flags: ServiceFlags): void {
+  const allowedFlags = [
+    "rollback",
+    "to",
+    "showValues",
+    "detach",
+    "quiet",
+    "yes",
+    "onUndo",
+    "projectName",
+    "file",
+    "envFile",
+    "projectDirectory",
+  ];
+  // Commander sets flags that have a `--no-…` form to true when they are not given.
+  const otherFlags = Object.entries(flags).filter(
+    ([key, value]) => !allowedFlags.includes(key) && !(value === true && key in onByDefault),
+  );
+  const [[key, value] = []] = otherFlags;
+  if (key === undefined) return;
+  const flag = `--${value === false ? "no-" : ""}${kebabCase(key)}`;
+  throw invalidArgument(`other flags may not be combined with --rollback: omit ${flag}`);
+}

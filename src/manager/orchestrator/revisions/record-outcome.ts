@@ -1,0 +1,38 @@
+import type { RevisionOutcome } from "../../../gen/skep/RevisionOutcome.ts";
+import type { Service } from "../../../gen/skep/Service.ts";
+import { outcomesForOlderLeaders } from "../../../model/specs/older-versions/history-from-specs.ts";
+import {
+  currentRevisionOf,
+  revisionHistoryOf,
+  revisionsWithSpecs,
+} from "../../../model/specs/revisions.ts";
+import { specHistoryOf } from "../../../model/specs/spec-history.ts";
+import { withHistory } from "./rollback-target.ts";
+
+export interface Outcomes {
+  readonly outcome: RevisionOutcome;
+  readonly scalingOutcome?: RevisionOutcome | undefined;
+  readonly exitsCleanly?: boolean | undefined;
+}
+
+/** Records the outcomes of the current revision and of its last scaling. Returns `service` itself if it has them. */
+export function withOutcomes(service: Service, outcomes: Outcomes): Service {
+  const { outcome, scalingOutcome, exitsCleanly } = outcomes;
+  const [history, current] = [revisionHistoryOf(service), currentRevisionOf(service)];
+  const scaling = history.lastScaling;
+  const lastScaling = scaling && { ...scaling, outcome: scalingOutcome ?? scaling.outcome };
+  // An update that ends with such exits has merely tolerated them.
+  const expectsExit =
+    current.expectsExit || (exitsCleanly === true && service.updateStatus === null);
+  const next =
+    current.outcome === "REVISION_COMPLETED" ? current : { ...current, outcome, expectsExit };
+  if (next.outcome === current.outcome && lastScaling?.outcome === scaling?.outcome) return service;
+  // The outcomes decide whether a rollback undoes the scaling, and affect the target in no other way.
+  if (scaling?.revision === current.number) {
+    const revisions = [...revisionsWithSpecs(service).slice(0, -1), next];
+    return withHistory(service, { ...history, revisions, lastScaling });
+  }
+  const revisionHistory = { ...history, revisions: history.revisions.with(-1, next) };
+  const specHistory = { ...specHistoryOf(service), ...outcomesForOlderLeaders(revisionHistory) };
+  return { ...service, revisionHistory, specHistory };
+}

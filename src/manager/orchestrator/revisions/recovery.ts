@@ -1,0 +1,56 @@
+import type { Service } from "../../../gen/skep/Service.ts";
+import { updateReasonOf, updateState, userRequestReason } from "../../../model/reasons.ts";
+import { rollbackSettings } from "../../../model/rollback-settings.ts";
+import { currentRevisionOf, isRolledOut } from "../../../model/specs/revisions.ts";
+import { awaitsFallback } from "../../../model/specs/spec-history.ts";
+import { toTimestamp } from "../../../model/time.ts";
+import type { Action } from "../actions.ts";
+import { createContainerMatcher } from "../dirty.ts";
+import type { Slot } from "../slots.ts";
+import { specVersionOf } from "../task-queries.ts";
+import { completePausedUpdate, isPausedByFailure, isRollback } from "../update-status.ts";
+import { assessSlots } from "./outcome.ts";
+import { earliestOldProofMs } from "./slot-health.ts";
+
+/** Ends a pause after a failure, once the tasks show which of its two revisions can run. */
+export function planRecovery(service: Service, slots: readonly Slot[], nowMs: number): Action[] {
+  if (!isPausedByFailure(service) || awaitsFallback(service)) return [];
+  const { isSettled, isServing, nextProofMs } = assessSlots(service, slots, nowMs);
+  if (isSettled) return [completePausedUpdate(service, nowMs)];
+  // An update whose old revision serves stays paused: whether to try the new one again is the user's decision.
+  const mayBeReplaced = isRollback(service) && !isServing && !isRolledOut(service);
+  const isPrevious = createContainerMatcher(service.previousSpec);
+  const previousSlots = mayBeReplaced ? slots.filter(({ dirty }) => dirty.some(isPrevious)) : [];
+  const previousProofMs = earliestOldProofMs(service, previousSlots, nowMs);
+  if (previousProofMs <= nowMs) return [decideRollback(service, nowMs)];
+  const atMs = Math.min(nextProofMs, previousProofMs);
+  return Number.isFinite(atMs) ? [{ kind: "wakeAt", atMs }] : [];
+}
+
+/**
+ * The revision that a paused rollback undoes was failing and works now, so the cause of the failures may be gone. A
+ * rollback that somebody asked for is tried again. One that Skep has started is given up.
+ */
+function decideRollback(service: Service, nowMs: number): Action {
+  const { cause } = currentRevisionOf(service);
+  const taskId = updateReasonOf(service)?.taskId ?? "";
+  const isAbandoned = cause === "CAUSE_AUTOMATIC_ROLLBACK";
+  const reason = isAbandoned
+    ? ({ kind: "rollback-failed", taskId, detail: "" } as const)
+    : userRequestReason;
+  const isRetried = !isAbandoned && cause !== "CAUSE_ABANDONED_ROLLBACK";
+  const rollback = isRetried
+    ? service.updateStatus?.rollback
+    : rollbackSettings(service.spec, service.previousSpec);
+  return {
+    kind: isRetried ? "retryRollback" : "rollBack",
+    serviceId: service.id,
+    specVersion: specVersionOf(service),
+    status: {
+      ...updateState("ROLLBACK_STARTED", reason),
+      startedAt: toTimestamp(nowMs),
+      completedAt: null,
+      ...(rollback && { rollback }),
+    },
+  };
+}

@@ -1,0 +1,178 @@
+import type { Service } from "../../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import type { UpdateStatus } from "../../../gen/skep/UpdateStatus.ts";
+import { withAutoscaledReplicas } from "../../../model/autoscale.ts";
+import { updateState, userRequestReason } from "../../../model/reasons.ts";
+import { rollbackSettings } from "../../../model/rollback-settings.ts";
+import { desiredReplicas, isJob } from "../../../model/service-mode.ts";
+import { withDatabaseImageOf } from "../../../model/specs/database-image.ts";
+import {
+  currentRevisionOf,
+  revisionHistoryOf,
+  rollbackTargetOf,
+} from "../../../model/specs/revisions.ts";
+import { sameContainer, sameRevision } from "../../../model/specs/same-specs.ts";
+import { newSpecHistory, specHistoryOf } from "../../../model/specs/spec-history.ts";
+import { toTimestamp } from "../../../model/time.ts";
+import { isPausedByFailure, isRollback } from "../update-status.ts";
+import { type Authorship, nextHistory, type ReplacedState } from "./next-history.ts";
+import { withHistory } from "./rollback-target.ts";
+
+// These functions return the service after each kind of spec write. `state` is that of the replaced spec. A null
+// `specVersion` tells the store to assign a new version.
+
+/** The service after an update, which includes a restart and an unchanged write. */
+export function withUpdatedSpec(
+  service: Service,
+  spec: ServiceSpec,
+  state: ReplacedState,
+  write: Authorship,
+): Service {
+  const before = specHistoryOf(service);
+  const hasPausedUpdate = isPausedByFailure(service) && state.isRollingOut;
+  const specHistory = newSpecHistory(write.nowMs, {
+    ...(sameContainer(service.spec?.task, spec.task) && { since: before.since }),
+    followsFailure:
+      hasPausedUpdate ||
+      state.outcome === "REVISION_FAILED" ||
+      (state.isRollingOut && before.followsFailure),
+  });
+  // Start the update explicitly: the orchestrator only does so for outdated tasks, and the failed update may have left
+  // none.
+  const updateStatus = hasPausedUpdate
+    ? { ...updateState("UPDATING"), startedAt: toTimestamp(write.nowMs), completedAt: null }
+    : null;
+  return withHistory(
+    { ...withSpec(service, spec), specVersion: null, updateStatus, specHistory },
+    nextHistory(service, spec, state, write),
+  );
+}
+
+/** Applies a new replica count in the middle of an update, without restarting or resuming that update. */
+export function withScaledSpec(
+  service: Service,
+  { replicated = null }: ServiceSpec,
+  state: ReplacedState,
+  write: Authorship,
+): Service {
+  if (service.spec === null) return service;
+  const spec = { ...service.spec, replicated };
+  const before = specHistoryOf(service);
+  const specHistory = {
+    ...before,
+    fallback: before.fallback && { ...before.fallback, replicated },
+    // Scaling keeps `specVersion`, so record this write separately for the optimistic concurrency check.
+    scaledVersion: (service.meta?.version?.index ?? 0) + 1,
+  };
+  const { isRestart, changedContainer } = revisionHistoryOf(service);
+  const history = { ...nextHistory(service, spec, state, write), isRestart, changedContainer };
+  return withHistory({ ...withSpec(service, spec), specHistory }, history);
+}
+
+/** Stores a spec without starting an update or the run of a job, so `specVersion` stays. */
+export function withRecordedSpec(
+  service: Service,
+  spec: ServiceSpec,
+  state: ReplacedState,
+  write: Authorship & { readonly isRollback: boolean },
+): Service {
+  const cause = write.isRollback ? "CAUSE_ROLLBACK" : "CAUSE_UPDATE";
+  const history = nextHistory(service, spec, state, { ...write, cause });
+  return withHistory(withSpec(service, spec), { ...history, changedContainer: false });
+}
+
+/** Starts a requested rollback to `restored`, which is the spec of the revision `write.restores` if that is given. */
+export function withRestoredSpec(
+  service: Service,
+  restored: ServiceSpec,
+  state: ReplacedState,
+  write: Authorship & { readonly restores?: number },
+): Service {
+  const spec = withAutoscaledReplicas(restored, desiredReplicas(service));
+  const updateStatus = {
+    ...updateState("ROLLBACK_STARTED", userRequestReason),
+    startedAt: toTimestamp(write.nowMs),
+    completedAt: null,
+  };
+  const next = withHistory(
+    {
+      ...withSpec(service, spec),
+      specVersion: null,
+      updateStatus,
+      specHistory: newSpecHistory(write.nowMs, {}),
+    },
+    nextHistory(service, spec, state, { ...write, cause: "CAUSE_ROLLBACK" }),
+  );
+  if (sameRevision(service.spec, spec)) return withFallback(next, specHistoryOf(service).fallback);
+  if (revisionHistoryOf(next).previous === currentRevisionOf(service).number)
+    return withFallback(next, fallbackFor(spec, service.spec, !state.isFailing || state.isServing));
+  // `previousSpec` is an earlier revision than the one that this rollback undoes.
+  const undone = next.previousSpec && withDatabaseImageOf(next.previousSpec, service.spec);
+  return {
+    ...withFallback(next, fallbackFor(spec, undone, true)),
+    updateStatus: { ...updateStatus, rollback: rollbackSettings(service.spec, spec) },
+  };
+}
+
+/** Starts an automatic rollback of a failed update, or abandons a failed rollback. Undefined if there is no spec for it. */
+export function withRevertedSpec(
+  service: Service,
+  updateStatus: UpdateStatus,
+  nowMs: number,
+): Service | undefined {
+  const { fallback } = specHistoryOf(service);
+  const restored = isRollback(service)
+    ? (fallback ?? service.previousSpec)
+    : rollbackTargetOf(service);
+  if (!restored) return undefined;
+  const spec = withAutoscaledReplicas(restored, desiredReplicas(service));
+  const { outcome, cause: replacedCause } = currentRevisionOf(service);
+  const state: ReplacedState = {
+    outcome: outcome === "REVISION_COMPLETED" ? outcome : "REVISION_FAILED",
+    isServing: false,
+    isFailing: true,
+    isRollingOut: true,
+    exitsCleanly: undefined,
+  };
+  // Giving up the return from a rollback completes that rollback after all.
+  const isAbandoned = isRollback(service) && replacedCause !== "CAUSE_ABANDONED_ROLLBACK";
+  const ownCause = isRollback(service) ? "CAUSE_ROLLBACK" : "CAUSE_AUTOMATIC_ROLLBACK";
+  const cause = isAbandoned ? "CAUSE_ABANDONED_ROLLBACK" : ownCause;
+  const specHistory = newSpecHistory(nowMs, {
+    fallback: isRollback(service) ? null : fallbackFor(spec, service.spec, false),
+  });
+  return withHistory(
+    { ...withSpec(service, spec), specVersion: null, updateStatus, specHistory },
+    nextHistory(service, spec, state, { nowMs, cause }),
+  );
+}
+
+/** Starts a paused rollback again, now that the revision which it undoes has shown that it can run. */
+export function withRetriedRollback(service: Service, updateStatus: UpdateStatus): Service {
+  const retried = withFallback(service, service.previousSpec);
+  const specHistory = { ...specHistoryOf(retried), followsFailure: true };
+  return { ...retried, specVersion: null, updateStatus, specHistory };
+}
+
+// `withHistory` then sets the previous spec to the rollback target, if there is another revision.
+function withSpec(service: Service, spec: ServiceSpec): Service {
+  return { ...service, spec, previousSpec: service.spec, previousSpecVersion: service.specVersion };
+}
+
+function withFallback(service: Service, fallback: ServiceSpec | null): Service {
+  return { ...service, specHistory: { ...specHistoryOf(service), fallback } };
+}
+
+/** The spec to fall back to if the rollback to `restored` itself fails; null if there is none. */
+function fallbackFor(
+  restored: ServiceSpec,
+  undone: ServiceSpec | null,
+  hasRun: boolean,
+): ServiceSpec | null {
+  if (undone === null || isJob({ spec: undone }) || sameContainer(restored.task, undone.task))
+    return null;
+  if (hasRun) return undone;
+  // A database may have converted its files before it failed, so that only its new image can read them.
+  const upgraded = withDatabaseImageOf(restored, undone);
+  return upgraded === restored ? null : upgraded;
+}

@@ -1,0 +1,178 @@
+import type { Service } from "../../../gen/skep/Service.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
+import { restartPolicyOf } from "../../../model/defaults.ts";
+import { withDatabaseImageOf } from "../../../model/specs/database-image.ts";
+import {
+  currentRevisionOf,
+  isRolledOut,
+  revisionHistoryOf,
+} from "../../../model/specs/revisions.ts";
+import { awaitsFallback } from "../../../model/specs/spec-history.ts";
+import { constraintsAllow } from "../../../model/volumes/allowed-nodes.ts";
+import type { Action } from "../actions.ts";
+import { createContainerMatcher, isTaskDirty } from "../dirty.ts";
+import { fitsNowhere } from "../handover/handover.ts";
+import { createTask, type DecisionContext } from "../new-task.ts";
+import { isAttempt, mayRestart } from "../restart-policy.ts";
+import {
+  earliestOldProofMs,
+  earliestProofMs,
+  hasCrashed,
+  provingMaxMs,
+  runTimeMs,
+} from "../revisions/slot-health.ts";
+import { isOccupied, type Slot } from "../slots.ts";
+import {
+  createdAtMs,
+  endedByItself,
+  hasEnded,
+  isOnDownNode,
+  type NodeLookup,
+  observedAtMs,
+  specVersionOf,
+} from "../task-queries.ts";
+import { activeUpdateConfigOf } from "../update-settings.ts";
+import { isPausedByFailure, isRollback, startedAtMs } from "../update-status.ts";
+import { createPreviousTask, hasHandedOverData, previousWritesData } from "./old-tasks.ts";
+import { fallbackOf } from "./stand-in.ts";
+
+// An update or rollback that a failure has paused has two revisions: the current one, and the one in `previousSpec`. A
+// crash does not show whether a revision or its dependency is at fault, so a slot whose revision works nowhere tries the
+// other one next (decision 0211).
+
+/** What the slots of a paused service must know about each other. */
+export interface Alternation {
+  /** Whether a task of the current revision has passed the monitor period, and still runs. */
+  readonly worksCurrent: boolean;
+  /** The same for the tasks of earlier revisions. */
+  readonly worksOld: boolean;
+  /** Whether the previous revision may start after the current one has. */
+  readonly mayReturn: boolean;
+  /** If it may not, only this slot risks the current revision until that works. */
+  readonly firstToTry: Slot | undefined;
+}
+
+/** Undefined unless a failure has paused the service. A rollback that is about to be abandoned is left to that. */
+export function alternationOf(
+  service: Service,
+  slots: readonly Slot[],
+  nowMs: number,
+): Alternation | undefined {
+  if (!isPausedByFailure(service) || awaitsFallback(service)) return undefined;
+  const hasLeftOldSpec = (slot: Slot) => !slot.outdated && fallbackOf(service, slot) === undefined;
+  return {
+    worksCurrent: earliestProofMs(service, slots, nowMs) <= nowMs,
+    worksOld: earliestOldProofMs(service, slots, nowMs) <= nowMs,
+    mayReturn: mayReturn(service),
+    firstToTry: slots.find(hasLeftOldSpec) ?? slots[0],
+  };
+}
+
+/** Plans the slot's next task if it is the other revision's turn. Returns undefined if the ordinary rules apply. */
+export function planTurn(
+  service: Service,
+  slot: Slot,
+  alternation: Alternation | undefined,
+  nodes: NodeLookup,
+  context: DecisionContext,
+): Action[] | undefined {
+  const last = alternation && newestOf(slot.tasks);
+  if (!alternation || !last) return undefined;
+  const isStuck = alternation.mayReturn && fitsNowhere(last) && slot.clean.length === 0;
+  if (isOccupied(slot) && !isStuck) return undefined;
+  const turn = nextTurn(service, slot, last, alternation, nodes);
+  if (turn === undefined || (isStuck && turn === "previous")) return undefined;
+  const isStopping = (task: Task) => task !== last && !hasEnded(task) && !isOnDownNode(task, nodes);
+  if (!isStuck && !hasEnded(last) && !isOnDownNode(last, nodes)) return [];
+  if (slot.tasks.some(isStopping)) return [];
+  // A task of the current revision is prepared during the restart delay. If it is not ready by then, the ordinary rules
+  // restart the old task.
+  const waits = isStuck || (turn === "previous" && endedByItself(last));
+  const atMs = waits ? observedAtMs(last) + restartPolicyOf(last.spec).delayMs : 0;
+  if (atMs > context.nowMs) return [{ kind: "wakeAt", atMs }];
+  return [
+    turn === "current"
+      ? createTask(service, slot.key, "READY", context, slot.tasks)
+      : createPreviousTask(service, slot.key, context, slot.tasks),
+  ];
+}
+
+/** The ended tasks from which `planTurn` tells whose turn it is. They sort before all tasks of the current revision. */
+export function neededForAlternation(service: Service, { tasks }: Slot): Task[] {
+  if (!isPausedByFailure(service)) return [];
+  const { maxAttempts } = restartPolicyOf(service.previousSpec?.task ?? null);
+  return previousTasksOf(service, tasks).slice(-maxAttempts - 1);
+}
+
+function nextTurn(
+  service: Service,
+  slot: Slot,
+  last: Task,
+  { worksCurrent, worksOld, mayReturn, firstToTry }: Alternation,
+  nodes: NodeLookup,
+): "current" | "previous" | undefined {
+  const hasLostTurn = fitsNowhere(last) || isFailedRetry(service, last);
+  const mayTryPrevious = mayReturn && mayStartPrevious(service, slot, nodes);
+  if (isTaskDirty(service, last, nodes)) {
+    const mayRisk = mayReturn || worksCurrent || slot === firstToTry;
+    if (hasLostTurn && !worksOld && mayRisk && mayStartCurrent(service, slot)) return "current";
+    // The ordinary rules restart an old task, unless the current revision has started before it.
+    return mayTryPrevious && fallbackOf(service, slot) === undefined ? "previous" : undefined;
+  }
+  // The ordinary rules restart the previous revision too, if the current one has never started.
+  const restarted = fallbackOf(service, slot);
+  if (restarted && previousTasksOf(service, [restarted]).length > 0) return undefined;
+  // The slot in which the update has failed keeps trying the current revision while old tasks serve.
+  const hasAlternated = previousTasksOf(service, slot.tasks).some((task) => isRetry(service, task));
+  const isPreviousDue = hasLostTurn && !worksCurrent && (!worksOld || hasAlternated);
+  return isPreviousDue && mayTryPrevious ? "previous" : undefined;
+}
+
+function mayReturn(service: Service): boolean {
+  const { spec, previousSpec } = service;
+  const { revisions, previous } = revisionHistoryOf(service);
+  const { number, cause } = currentRevisionOf(service);
+  if (!previousSpec || previous === number) return false;
+  if (isRolledOut(service) || hasHandedOverData(service)) return false;
+  if (!isRollback(service)) return !previousWritesData(service);
+  // A rollback may return to the revision that it undoes. Any other must not change the image of a database.
+  const isUndone = previous === revisions.at(-2)?.number || cause === "CAUSE_ABANDONED_ROLLBACK";
+  return isUndone || withDatabaseImageOf(previousSpec, spec) === previousSpec;
+}
+
+function mayStartCurrent(service: Service, { tasks }: Slot): boolean {
+  const last = tasks.findLast((task) => specVersionOf(task) === specVersionOf(service));
+  return last === undefined || !endedByItself(last) || mayRestart(last, tasks);
+}
+
+// Without a task to go by, only a spec that always restarts is started, so that a one-shot command never runs again.
+function mayStartPrevious(service: Service, { key, tasks }: Slot, nodes: NodeLookup): boolean {
+  const spec = service.previousSpec?.task ?? null;
+  if (key.nodeId !== "" && !constraintsAllow(spec, nodes.get(key.nodeId))) return false;
+  const last = previousTasksOf(service, tasks).at(-1);
+  return last ? mayRestart(last, tasks) : restartPolicyOf(spec).condition === "RESTART_ANY";
+}
+
+/** Whether the task was started during this rollout, and crashed soon. A task that had worked gets a plain restart. */
+function isFailedRetry(service: Service, task: Task): boolean {
+  const { monitorMs } = activeUpdateConfigOf(service);
+  return (
+    isRetry(service, task) &&
+    isAttempt(task) &&
+    hasCrashed(service, task, monitorMs) &&
+    runTimeMs(task, 0) < Math.max(monitorMs, provingMaxMs)
+  );
+}
+
+function isRetry(service: Service, task: Task): boolean {
+  return createdAtMs(task) >= startedAtMs(service);
+}
+
+function previousTasksOf({ previousSpec }: Service, tasks: readonly Task[]): Task[] {
+  return tasks.filter(createContainerMatcher(previousSpec));
+}
+
+// A slot's tasks are sorted by their spec versions first, so the last one need not be the newest.
+function newestOf(tasks: readonly Task[]): Task | undefined {
+  return tasks.toSorted((a, b) => createdAtMs(a) - createdAtMs(b)).at(-1);
+}
