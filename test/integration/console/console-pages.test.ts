@@ -200,6 +200,23 @@ describe("the console's service page, terminal and stack editor", function () {
     );
   });
 
+  it("lists the revisions, and restores a chosen one", async () => {
+    await page.getByRole("table", { name: "Revisions" }).getByText("rollback to 1").waitFor();
+    await assertAccessibleTwice("revisions");
+    for (const [number, line] of [
+      [2, "+"],
+      [1, "-"],
+    ]) {
+      await button(`Restore ${number}`).click();
+      await see(`${line} TaskTemplate.ContainerSpec.Env[VERSION]`);
+      await submit();
+      await closed();
+      await see(`rollback to ${number}`);
+    }
+    const { Spec } = await serviceOf(cluster.first, "web");
+    assert.equal(Spec.TaskTemplate.ContainerSpec?.Env, undefined);
+  });
+
   it("sets a policy for the autoscaler, and shows its reason", async () => {
     await createScriptService(cluster.first, "auto", "exec sleep 1000");
     await visit(page, "services/auto");

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
-import { serviceOf, TestCluster } from "../../support/cluster/test-cluster.ts";
-import { tasksOfVersion, untilServing, versionedImage } from "../../support/cluster/versions.ts";
+import { type Operator, operator } from "../../support/cluster/operator.ts";
+import { TestCluster } from "../../support/cluster/test-cluster.ts";
+import { versionedImage } from "../../support/cluster/versions.ts";
 import { until } from "../../support/until.ts";
 
 describe("a service in an incident, with Skep's and Docker's CLI", function () {
@@ -11,37 +12,13 @@ describe("a service in an incident, with Skep's and Docker's CLI", function () {
   });
   after(async () => await cluster?.destroy());
 
-  function operator(client: "skep" | "docker", name: string) {
-    const { first } = cluster;
-    return {
-      /** Runs `service LINE`, in which NAME stands for the service. */
-      async run(line: string, exitCodes = [0]): Promise<string> {
-        const { exitCode, stdout, stderr } = await first[client](
-          "service",
-          ...line.replaceAll("NAME", name).split(" "),
-        );
-        assert.ok(exitCodes.includes(exitCode), `${client} ${line}: exit ${exitCode}: ${stderr}`);
-        return stdout + stderr;
-      },
-      tasks: (version: string) => tasksOfVersion(first, name, version),
-      serves: (version: string, count: number) => untilServing(first, name, version, count),
-      reaches: (state: string) =>
-        until(
-          `${name} is ${state}`,
-          90_000,
-          async () => (await serviceOf(first, name)).UpdateStatus?.State === state,
-          200,
-        ),
-    };
-  }
-
   async function withBothClients(
     name: string,
     flags: string,
-    incident: (user: ReturnType<typeof operator>) => Promise<void>,
+    incident: (user: Operator) => Promise<void>,
   ): Promise<void> {
     const runs = (["skep", "docker"] as const).map(async (client) => {
-      const user = operator(client, `${name}-${client}`);
+      const user = operator(cluster.first, client, `${name}-${client}`);
       await user.run(
         `create -q --name NAME --no-resolve-image --restart-delay 1s -e VERSION=1 ${flags} skep-versioned`,
       );
@@ -88,10 +65,17 @@ describe("a service in an incident, with Skep's and Docker's CLI", function () {
     }));
 
   it("returns to the version that ran if the earlier one cannot read its data", () =>
-    withBothClients("data", "--mount src=NAME,dst=/data", async ({ run, serves }) => {
+    withBothClients("data", "--mount src=NAME,dst=/data", async ({ run, serves, reaches }) => {
       await run("update -q --env-add VERSION=2 NAME");
       assert.match(await run("rollback -q NAME", [1]), /the one that ran is back|rollback paused/);
       await serves("2", 1);
+      await until(
+        "the return has ended",
+        90_000,
+        async () => /CompletedAt/.test(await run("inspect NAME")),
+        200,
+      );
+      await reaches("rollback_paused");
       assert.match(
         await run("inspect --format {{.PreviousSpec.TaskTemplate.ContainerSpec.Env}} NAME"),
         /VERSION=1/,

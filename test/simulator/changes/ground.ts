@@ -114,6 +114,7 @@ export class SimGround implements Ground {
       interrupted: interrupt.signal,
       client: this.leader,
       print,
+      note: print,
       warn(text) {
         warnings.push(text);
         print(`WARNING: ${text}`);

@@ -5,6 +5,7 @@ import { Play } from "../../support/changes/play.ts";
 import { drawScenario, type Shrinkable, shrink } from "../../support/changes/steps.ts";
 import { tempFolder } from "../../support/folders.ts";
 import { drawIncident } from "./incidents/scenario.ts";
+import { drawOutage } from "./outages/scenario.ts";
 import { examples } from "./partial/examples.ts";
 import { drawPartialScenario } from "./partial/scenario.ts";
 
@@ -14,6 +15,7 @@ Error.stackTraceLimit = 0;
 register("./stand-ins/hooks.js", import.meta.url);
 const { SimGround } = await import("./ground.ts");
 const { IncidentPlay } = await import("./incidents/play.ts");
+const { OutagePlay } = await import("./outages/play.ts");
 const { PartialPlay } = await import("./partial/play.ts");
 const { values } = parseArgs({
   options: {
@@ -21,6 +23,7 @@ const { values } = parseArgs({
     seeds: { type: "string", default: "1" },
     steps: { type: "string", default: "6" },
     incidents: { type: "boolean" },
+    outages: { type: "boolean" },
     partial: { type: "boolean" },
     example: { type: "string" },
     story: { type: "boolean" },
@@ -40,9 +43,14 @@ const failed = results.filter((hasPassed) => !hasPassed).length;
 print(`${JSON.stringify(counts)}\n${results.length - failed} passed, ${failed} failed`);
 process.exitCode = failed === 0 ? 0 : 1;
 
-function runSeed(seed: number): Promise<boolean> {
+async function runSeed(seed: number): Promise<boolean> {
   const [title, length] = [`seed ${seed}`, Number(values.steps)];
-  if (values.incidents) return runScenario(title, drawIncident(seed, length), IncidentPlay);
+  const runOutage = () => runScenario(`${title}, outage`, drawOutage(seed, length), OutagePlay);
+  if (values.outages) return runOutage();
+  if (values.incidents) {
+    const hasPassed = await runScenario(title, drawIncident(seed, length), IncidentPlay);
+    return (await runOutage()) && hasPassed;
+  }
   if (values.partial) return runScenario(title, drawPartialScenario(seed, length), PartialPlay);
   return runScenario(title, drawScenario(seed, length), Play);
 }

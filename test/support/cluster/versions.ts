@@ -5,7 +5,8 @@ import type { TestDaemon } from "./test-daemon.ts";
 
 /**
  * A server whose behaviour follows $VERSION. "bad…" exits at once, and "late" after 4 s. With a volume at /data, a
- * version refuses the files of a later one.
+ * version refuses the files of a later one. With a folder at /dependency, it runs only while the file "password" there
+ * has its $PASSWORD. It fails while the file $FAULT is not empty. With $PERIODIC, it exits with 0.
  */
 export const versionedImage: TestImageOptions = {
   tag: "skep-versioned",
@@ -17,6 +18,12 @@ if [ -d /data ]; then
   [ "$(cat /data/format || echo 0)" -le "$VERSION" ] || exit 1
   echo "$VERSION" >/data/format
 fi
+[ ! -s "$FAULT" ] || exit 1
+[ -z "$PERIODIC" ] || exit 0
+while [ -d /dependency ]; do
+  [ "$(cat /dependency/password)" = "$PASSWORD" ] || exit 1
+  sleep 1 & wait
+done
 sleep 100000 & wait
 `,
   },

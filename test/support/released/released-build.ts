@@ -23,6 +23,9 @@ export const releases = {
   "0.6.0": "2afce078",
 } as const;
 
+/** The versions that tests can build. Those beyond `releases` have no fixtures in `test/released`. */
+const commits = { ...releases, "0.7.0": "763b1fcc" } as const;
+
 /** CI tests the upgrade from this one. */
 export const previousRelease = "0.6.0";
 
@@ -30,8 +33,8 @@ export const previousRelease = "0.6.0";
  * The folder with a build of a released version, for `TestDaemon.build`. It is made from this repository's history,
  * with today's npm packages, and kept in the cache of the tests.
  */
-export async function releasedBuild(version: keyof typeof releases): Promise<string> {
-  const commit = releases[version];
+export async function releasedBuild(version: keyof typeof commits): Promise<string> {
+  const commit = commits[version];
   // Each version is a kind of its own, so that the cache never removes a build that another test is running.
   const built = await cachedFolder(`skep-${version}`, [commit, process.arch], async (folder) => {
     const archive = join(folder, "sources.tar");

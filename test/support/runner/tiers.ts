@@ -59,6 +59,7 @@ export const ciFiles = [
   "integration/networks/encryption",
   "integration/routes/routes",
   "integration/services/autoscale",
+  "integration/services/revisions",
   "integration/services/rollbacks",
   "integration/services/names-and-updates",
   "integration/services/rolling-update",

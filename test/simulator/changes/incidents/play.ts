@@ -1,19 +1,17 @@
 import { must } from "../../../../src/base/assert.ts";
 import { errorMessage } from "../../../../src/base/errors.ts";
-import { isReleaseInProgress } from "../../../../src/model/releases.ts";
 import { desiredReplicas } from "../../../../src/model/service-mode.ts";
 import { isTerminal } from "../../../../src/model/task-state.ts";
 import type { SimGround } from "../ground.ts";
 import { Operator } from "./operator.ts";
 import { findViolation, type Outcome, type ServiceState } from "./oracle.ts";
 import { Programs } from "./programs.ts";
-import { monitorMs, type Server, serversOf } from "./project.ts";
+import { type Server, serversOf } from "./project.ts";
 import { describeImage, Registry } from "./registry.ts";
 import type { Action, Incident } from "./scenario.ts";
+import { runCommand, settle, until, waitMaxMs } from "./waits.ts";
 import { IncidentWorker } from "./worker.ts";
 
-/** The operator presses Ctrl-C after this time, and waits no longer for an update or a recovery. */
-const waitMaxMs = 90_000;
 /** The leader has given up a silent node by then. */
 const nodeDownMs = 30_000;
 
@@ -51,9 +49,13 @@ export class IncidentPlay {
   async run(): Promise<string | undefined> {
     try {
       await this.#ground.pull("owner");
-      const first = await this.#skep(must(this.#operator.prepare({ kind: "deploy" }), "a command"));
+      const first = await runCommand(
+        this.#ground,
+        must(this.#operator.prepare({ kind: "deploy" }), "a command"),
+        this.story,
+      );
       if (first.result !== "success") return "the first deploy fails";
-      await this.#settle();
+      await settle(this.#ground);
       this.#describeTasks();
       for (const { action } of this.#incident.steps) {
         const violation = await this.#take(action);
@@ -71,7 +73,7 @@ export class IncidentPlay {
     if (action.kind === "lose node") {
       this.#workers.at(-1)?.powerOff();
       await this.#ground.sleep(nodeDownMs);
-      if (await this.#settle()) this.#unsettled = [];
+      if (await settle(this.#ground)) this.#unsettled = [];
       this.#describeTasks();
     }
     const line = this.#operator.prepare(action);
@@ -88,7 +90,7 @@ export class IncidentPlay {
       const file = { tag, image: this.#registry.find(tag) };
       return { service, file, before: this.#stateOf(service) };
     });
-    const answer = await this.#skep(line);
+    const answer = await runCommand(this.#ground, line, this.story);
     const outcomes = states.map((state) => ({ ...state, ...answer, action }));
     const earlier = this.#unsettled;
     this.#unsettled = [...earlier, ...outcomes];
@@ -98,7 +100,7 @@ export class IncidentPlay {
       await this.#ground.sleep(action.detachMs);
       return undefined;
     }
-    if (await this.#settle()) this.#unsettled = [];
+    if (await settle(this.#ground)) this.#unsettled = [];
     for (const outcome of outcomes) {
       const overlapped = earlier.filter(({ service }) => service === outcome.service);
       const check = () => {
@@ -106,42 +108,9 @@ export class IncidentPlay {
         return findViolation({ ...outcome, project, overlapped, after, assets });
       };
       // A task may be waiting for its restart.
-      if (!(await this.#until(() => check() === undefined))) return check();
+      if (!(await until(this.#ground, () => check() === undefined))) return check();
     }
     return undefined;
-  }
-
-  async #skep(line: string): Promise<Pick<Outcome, "result" | "output">> {
-    const startMs = this.#ground.clock.now();
-    const { exitCode, output } = await this.#ground.skep("owner", line);
-    const tookMs = this.#ground.clock.now() - startMs;
-    const isInterrupted = tookMs >= waitMaxMs;
-    const end = isInterrupted ? "Ctrl-C" : `exit code ${exitCode}`;
-    this.story.push(`$ skep ${line}`, output, `[${end} after ${Math.round(tookMs / 1_000)} s]`);
-    if (output.includes("unknown option")) throw new Error(output);
-    if (isInterrupted || line.includes("--detach")) return { result: "unknown", output };
-    return { result: exitCode === 0 ? "success" : "failure", output };
-  }
-
-  // Resolves with whether all updates and releases have ended, and stayed so for a monitor period.
-  #settle(): Promise<boolean> {
-    const { leader, clock } = this.#ground;
-    let busyAtMs = clock.now();
-    return this.#until(() => {
-      const view = leader.store.view();
-      const isUpdating = [...view.all("service")].some(
-        ({ updateStatus }) =>
-          updateStatus?.state === "UPDATING" || updateStatus?.state === "ROLLBACK_STARTED",
-      );
-      if (isUpdating || [...view.all("release")].some(isReleaseInProgress)) busyAtMs = clock.now();
-      return clock.now() - busyAtMs > monitorMs;
-    });
-  }
-
-  async #until(condition: () => boolean): Promise<boolean> {
-    for (let waitedMs = 0; waitedMs < waitMaxMs && !condition(); waitedMs += 2_000)
-      await this.#ground.sleep(2_000);
-    return condition();
   }
 
   #stateOf(name: Server): ServiceState {

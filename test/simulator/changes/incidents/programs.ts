@@ -1,23 +1,19 @@
 import type { Task } from "../../../../src/gen/skep/Task.ts";
 import { monitorMs } from "./project.ts";
 import type { Image, Registry } from "./registry.ts";
+import type { Run, Runtime } from "./worker.ts";
 
-/** One run of a program. */
-export interface Container {
+export interface Container extends Run {
   readonly service: string;
   readonly image: Image;
   /** The content of its secret, which rises with each rotation. */
   readonly secret: number;
   /** Whether it outlives the monitor period if nobody stops it. */
   readonly works: boolean;
-  /** Whether it gets as far as RUNNING. */
-  readonly comesUp: boolean;
-  readonly exit: { readonly afterMs: number; readonly code: number } | undefined;
-  isUp: boolean;
 }
 
 /** What the containers of all nodes do. The oracle goes by this, and not by what the leader has recorded. */
-export class Programs {
+export class Programs implements Runtime {
   /** In the order of their starts. */
   readonly containers: Container[] = [];
   /** The image whose assets were copied last. */
@@ -38,6 +34,10 @@ export class Programs {
   works(service: string, { version, format }: Image): boolean {
     const failsEarly = ["rejected", "never healthy", "exits", "crashes"].includes(version);
     return !failsEarly && format >= (this.#formats.get(service) ?? 0);
+  }
+
+  rejects({ spec }: Task): boolean {
+    return this.imageOf(spec).version === "rejected";
   }
 
   start({ serviceAnnotations, spec }: Task, secret: number): Container {

@@ -9,31 +9,46 @@ import { namedVolumesOf } from "../../../../src/model/volumes/task-volumes.ts";
 import { describeCopy } from "../../../../src/platform/worker/volumes/commands/inventory.ts";
 import { workerNode } from "../../cluster/agent.ts";
 import type { SimLeader } from "../../data/manager.ts";
-import type { Container, Programs } from "./programs.ts";
 
 /** How long it takes to prepare, start or stop a container. */
 const stepMs = 200;
 
+/** One run of a program. */
+export interface Run {
+  /** Whether it gets as far as RUNNING. */
+  readonly comesUp: boolean;
+  readonly exit: { readonly afterMs: number; readonly code: number } | undefined;
+  isUp: boolean;
+}
+
+/** Decides what the tasks of all nodes do. */
+export interface Runtime {
+  /** Whether the task's image cannot be unpacked. */
+  rejects(task: Task): boolean;
+  /** `secret` is the content of the task's first secret. */
+  start(task: Task, secret: number): Run;
+}
+
 interface LocalTask {
   task: Task;
   state: TaskState;
-  container?: Container;
+  container?: Run;
 }
 
-/** A node that runs its assignments as `Programs` say. It does not poll, which keeps simulated time cheap. */
+/** A node that runs its assignments as a `Runtime` says. It does not poll, which keeps simulated time cheap. */
 export class IncidentWorker {
   readonly #name: string;
   readonly #leader: SimLeader;
   readonly #clock: Clock;
-  readonly #programs: Programs;
+  readonly #runtime: Runtime;
   readonly #power = new AbortController();
   readonly #tasks = new Map<string, LocalTask>();
   readonly #secrets = new Map<string, number>();
   readonly #volumes = new Set<string>();
   #session = "";
 
-  constructor(name: string, leader: SimLeader, clock: Clock, programs: Programs) {
-    [this.#name, this.#leader, this.#clock, this.#programs] = [name, leader, clock, programs];
+  constructor(name: string, leader: SimLeader, clock: Clock, runtime: Runtime) {
+    [this.#name, this.#leader, this.#clock, this.#runtime] = [name, leader, clock, runtime];
   }
 
   get isUp(): boolean {
@@ -67,6 +82,13 @@ export class IncidentWorker {
     for (const { container } of this.#tasks.values()) if (container) container.isUp = false;
   }
 
+  /** Makes those of `runs` fail that are on this node. */
+  crash(runs: readonly Run[]): void {
+    for (const local of this.#tasks.values())
+      if (local.container && runs.includes(local.container))
+        this.#report(local, "FAILED", "task: non-zero exit (1)");
+  }
+
   get #dispatcher() {
     return must(this.#leader.leadership.dispatcher, "a leader");
   }
@@ -94,7 +116,7 @@ export class IncidentWorker {
     if (isTerminal(state)) return;
     if (taskStateOrder(task.desiredState) > taskStateOrder("COMPLETE"))
       this.#report(local, "SHUTDOWN");
-    else if (this.#programs.imageOf(task.spec).version === "rejected")
+    else if (this.#runtime.rejects(task))
       this.#report(local, "REJECTED", "the image cannot be unpacked");
     else if (task.desiredState === "READY") {
       if (state === "ASSIGNED") this.#report(local, "READY");
@@ -110,7 +132,7 @@ export class IncidentWorker {
         this.#dispatcher.updateDescription(this.#name, this.#session, this.#description()),
       );
     const secret = this.#secrets.get(task.spec?.container?.secrets[0]?.secretId ?? "") ?? 0;
-    local.container = this.#programs.start(task, secret);
+    local.container = this.#runtime.start(task, secret);
     const { comesUp, exit } = local.container;
     this.#report(local, comesUp ? "RUNNING" : "STARTING");
     if (exit === undefined) return;

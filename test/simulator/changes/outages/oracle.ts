@@ -1,0 +1,148 @@
+import { keyOf, type Part, type Project, type Settings } from "./project.ts";
+import type { Action } from "./scenario.ts";
+import type { World } from "./world.ts";
+
+/** The service at one moment. */
+export interface ServiceState {
+  readonly settings: Settings;
+  readonly replicas: number;
+  readonly isPaused: boolean;
+}
+
+/** A step that has ended. `requested` is the spec that its command has sent. */
+export interface Step {
+  readonly action: Action;
+  readonly requested: Settings | undefined;
+  readonly hasSucceeded: boolean;
+  readonly before: ServiceState;
+}
+
+interface Version {
+  readonly settings: Settings;
+  /** Whether all replicas were seen working with it. Undefined if that is a matter of timing. */
+  hasWorked: boolean | undefined;
+  wasLeftFailing: boolean;
+}
+
+/** A running task keeps its place when these parts change. */
+const changedInPlace: readonly Part[] = ["label", "restart delay"];
+
+/** Remembers the specs that the service has had, and checks each step against them and the containers that ran. */
+export class Oracle {
+  readonly #project: Project;
+  readonly #world: World;
+  readonly #versions: Version[];
+  #wasScaledLast = false;
+  /** The spec with which Swarm would restart tasks: the one that the last command has left. */
+  #swarmSpec: Settings;
+
+  constructor(project: Project, world: World, first: Settings) {
+    [this.#project, this.#world, this.#swarmSpec] = [project, world, first];
+    this.#versions = [{ settings: first, hasWorked: true, wasLeftFailing: false }];
+  }
+
+  /** Checks the spec that a command has left. `written` is the service right after the command's first write. */
+  checkCommand(step: Step, written: ServiceState, after: ServiceState): string | undefined {
+    const violation =
+      step.action.kind === "undo" ? this.#checkUndo(step, written) : checkKept(step, after);
+    const wasFailing = !this.#world.canRun(step.before.settings);
+    this.#add(written.settings, step.action.kind === "undo" && wasFailing);
+    this.#add(after.settings, true);
+    if (step.before.replicas !== written.replicas) this.#wasScaledLast = true;
+    this.#swarmSpec = after.settings;
+    return violation;
+  }
+
+  /** Checks what runs. This may need time to become true. */
+  checkTasks(step: Step, now: ServiceState): string | undefined {
+    return this.#checkWhole() ?? this.#checkHealed(now) ?? this.#checkResumed(step, now);
+  }
+
+  /** Records whether the present spec works, once the service has come to rest. */
+  observe({ settings, replicas }: ServiceState): void {
+    this.#add(settings, true);
+    const current = this.#versions.at(-1);
+    if (!current || current.hasWorked) return;
+    const count = this.#servingWith(settings, replicas);
+    if (replicas > 0 && count >= replicas) current.hasWorked = true;
+    else if (count > 0) current.hasWorked = undefined;
+  }
+
+  #add(settings: Settings, leavesFailing: boolean): void {
+    const last = this.#versions.at(-1);
+    if (!last || keyOf(last.settings) === keyOf(settings)) return;
+    last.wasLeftFailing = leavesFailing;
+    const keepsTasks = keyOf(last.settings, changedInPlace) === keyOf(settings, changedInPlace);
+    this.#versions.push({
+      settings,
+      hasWorked: keepsTasks ? undefined : false,
+      wasLeftFailing: false,
+    });
+    this.#wasScaledLast = false;
+  }
+
+  #checkUndo({ before }: Step, written: ServiceState): string | undefined {
+    const current = this.#versions.at(-1);
+    const earlier = this.#versions.slice(0, -1);
+    const target = earlier.findLast(
+      (version) => version.hasWorked !== false && !version.wasLeftFailing,
+    );
+    // A scaling is undone only if its revision has worked. After a rollback, the target may be the present spec.
+    const mayUndoScaling = this.#wasScaledLast && current?.hasWorked !== false;
+    if (!target?.hasWorked || mayUndoScaling || keyOf(target.settings) === keyOf(before.settings))
+      return undefined;
+    if (keyOf(written.settings) !== keyOf(target.settings))
+      return `a rollback misses the last version that worked: ${keyOf(written.settings)} for ${keyOf(target.settings)}`;
+    const hasOtherCount = before.replicas > 0 && written.replicas === 0;
+    return hasOtherCount && this.#wasScaledLast ? "a rollback stops all replicas" : undefined;
+  }
+
+  #checkWhole(): string | undefined {
+    const written = new Set(
+      this.#versions.map(({ settings }) => keyOf(settings, ["restart delay"])),
+    );
+    const mixed = this.#world.runs.find(
+      ({ settings }) => !written.has(keyOf(settings, ["restart delay"])),
+    );
+    return mixed && `a task mixes two revisions: ${keyOf(mixed.settings)}`;
+  }
+
+  // Swarm restarts every failed task with the service's spec, whatever the state of its update.
+  #checkHealed({ settings, replicas, isPaused }: ServiceState): string | undefined {
+    const count = this.#world.serving(replicas).length;
+    if (this.#world.canRun(this.#swarmSpec) && count < replicas)
+      return `a service stays down where Swarm would heal it: ${count} of ${replicas}`;
+    const old = this.#versions.findLast(
+      (version) => version.hasWorked !== false && !version.wasLeftFailing,
+    );
+    const hasOtherOld = old?.hasWorked && keyOf(old.settings) !== keyOf(settings);
+    const mayReturn =
+      isPaused && !this.#project.hasVolume && hasOtherOld && old !== this.#versions.at(-1);
+    return mayReturn && this.#world.canRun(old.settings) && replicas > 0 && count === 0
+      ? "a paused update stays down although its old revision can run"
+      : undefined;
+  }
+
+  #checkResumed({ action, requested }: Step, { replicas }: ServiceState): string | undefined {
+    if (action.kind !== "redeploy" || !requested || !this.#world.canRun(requested))
+      return undefined;
+    return this.#servingWith(requested, replicas) < replicas
+      ? "a deploy of the same files leaves another version serving"
+      : undefined;
+  }
+
+  #servingWith(settings: Settings, replicas: number): number {
+    const key = keyOf(settings, changedInPlace);
+    return this.#world
+      .serving(replicas)
+      .filter((run) => keyOf(run.settings, changedInPlace) === key).length;
+  }
+}
+
+function checkKept({ action, before }: Step, after: ServiceState): string | undefined {
+  const keepsSpec =
+    ["restart", "unchanged write", "scale"].includes(action.kind) && !before.isPaused;
+  return keepsSpec && keyOf(after.settings) !== keyOf(before.settings)
+    ? `a command that changes no revision is rolled back: ${action.kind}`
+    : undefined;
+}

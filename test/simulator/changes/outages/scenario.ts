@@ -1,0 +1,74 @@
+import type { Random } from "../../../../src/base/random.ts";
+import { oneOf } from "../../../support/changes/project.ts";
+import { seededRandom } from "../../../support/seeded-random.ts";
+import { type Part, type Project, parts } from "./project.ts";
+
+export type Action =
+  /** Gives a part of the spec a new value. A broken value makes the program crash. */
+  | { readonly kind: "change"; readonly part: Part; readonly isBroken?: true }
+  | { readonly kind: "scale"; readonly replicas: number }
+  /** "outage" and "recovery" are those of the dependency, which takes the newest password with "new password". */
+  | { readonly kind: "outage" | "recovery" | "new password" }
+  | { readonly kind: "restart" | "unchanged write" | "resume" | "undo" | "redeploy" };
+
+/** An incident of one service whose dependency fails, or accepts the password of only one version. */
+export interface Outage {
+  readonly project: Project;
+  readonly steps: readonly { readonly action: Action }[];
+}
+
+/** Draws `length` episodes, some of which take several steps. */
+export function drawOutage(seed: number, length: number): Outage {
+  const random = seededRandom(seed);
+  const pick = <const T>(...items: T[]) => oneOf(random, items);
+  const isPeriodic = random.float() < 0.15;
+  const project: Project = {
+    // A release does not accept a command that keeps ending.
+    tool: isPeriodic ? "service" : pick("service", "service", "stack deploy", "deploy"),
+    replicas: pick(1, 1, 2, 3),
+    order: pick("start-first", "stop-first"),
+    parallelism: pick(1, 1, 2, 0),
+    failureAction: pick("pause", "pause", "rollback", "rollback", "continue"),
+    hasHealthCheck: !isPeriodic && pick(true, false),
+    hasVolume: pick(true, false, false, false),
+    isPeriodic,
+  };
+  const actions = Array.from({ length }, () => drawEpisode(random)).flat();
+  return { project, steps: actions.map((action) => ({ action })) };
+}
+
+function drawEpisode(random: Random): Action[] {
+  const pick = <const T>(...items: T[]) => oneOf(random, items);
+  const change = (): Action =>
+    pick<Action>(
+      { kind: "change", part: pick(...parts.filter((part) => part !== "password")) },
+      { kind: "change", part: pick("image", "mode"), ...pick({}, { isBroken: true }) },
+    );
+  const reaction = (): Action =>
+    pick<Action>(
+      { kind: pick("restart", "unchanged write", "resume", "redeploy") },
+      { kind: pick("restart", "undo", "undo") },
+      { kind: "scale", replicas: pick(1, 2, 4) },
+    );
+  const some = (draw: () => Action) => Array.from({ length: pick(0, 1, 1, 2) }, draw);
+  const meanwhile = () => some(() => pick(change, reaction, reaction)());
+  const [password, follows] = [
+    { kind: "change", part: "password" },
+    { kind: "new password" },
+  ] as const;
+  const fromZero = { kind: "scale", replicas: pick(1, 3) } as const;
+  return pick<() => Action[]>(
+    () => [change(), ...some(reaction)],
+    () => [change(), ...some(reaction), { kind: "undo" }],
+    () => [
+      { kind: "outage" },
+      ...meanwhile(),
+      ...meanwhile(),
+      { kind: "recovery" },
+      ...some(reaction),
+    ],
+    () => [follows, password, ...some(reaction)],
+    () => [password, ...some(reaction), follows],
+    () => [{ kind: "scale", replicas: 0 }, change(), fromZero, ...some(reaction)],
+  )();
+}

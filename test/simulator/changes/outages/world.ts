@@ -1,0 +1,53 @@
+import type { Task } from "../../../../src/gen/skep/Task.ts";
+import type { Run, Runtime } from "../incidents/worker.ts";
+import { type Project, type Settings, settingsOf } from "./project.ts";
+
+/** One run of the application. */
+export interface AppRun extends Run {
+  readonly settings: Settings;
+  readonly slot: number;
+  /** Whether the program could do its work when it started, and has not lost its dependency since. */
+  works: boolean;
+}
+
+/** The application and its dependency. The oracle goes by this, and not by what the leader has recorded. */
+export class World implements Runtime {
+  /** In the order of their starts. */
+  readonly runs: AppRun[] = [];
+  /** The values of "image" and "mode" with which the program crashes. */
+  readonly broken = new Set<number>();
+  dependency = { isUp: true, password: 1 };
+  readonly #project: Project;
+
+  constructor(project: Project) {
+    this.#project = project;
+  }
+
+  canRun({ image, mode, password }: Settings): boolean {
+    const isBroken = this.broken.has(image) || this.broken.has(mode);
+    return !isBroken && this.dependency.isUp && password === this.dependency.password;
+  }
+
+  /** The runs that do the service's work now. A periodic command does so if the last run in its slot has worked. */
+  serving(replicas: number): AppRun[] {
+    if (!this.#project.isPeriodic) return this.runs.filter(({ isUp, works }) => isUp && works);
+    const lastRuns = new Map(this.runs.map((run) => [run.slot, run]));
+    return [...lastRuns.values()].filter(({ works }) => works).slice(0, replicas);
+  }
+
+  rejects(): boolean {
+    return false;
+  }
+
+  start({ spec, endpoint, serviceAnnotations, slot }: Task): AppRun {
+    const whole = { task: spec, endpoint: endpoint?.spec ?? null, annotations: serviceAnnotations };
+    const settings = settingsOf(whole);
+    const works = this.canRun(settings);
+    const comesUp = works || !this.#project.hasHealthCheck;
+    const exit = works ? { afterMs: 300, code: 0 } : { afterMs: 1_000, code: 1 };
+    const ends = this.#project.isPeriodic || !works;
+    const run = { settings, slot, works, comesUp, exit: ends ? exit : undefined, isUp: comesUp };
+    this.runs.push(run);
+    return run;
+  }
+}
