@@ -35,8 +35,13 @@ export function describeRevision(revision: RevisionJson): string {
     "automatic-rollback": `automatic rollback${target}`,
     "abandoned-rollback": `return${target} after a failed rollback`,
   };
-  const more = Changes.length - changesShownMax;
-  const fields = [...Changes.slice(0, changesShownMax), ...(more > 0 ? [`${more} more`] : [])];
+  // A stack deploy repeats the image in a label.
+  const shortNames = Changes.filter((field) => !field.includes("[com.docker.stack.")).map((field) =>
+    field.replace(/^TaskTemplate\.(ContainerSpec\.(?!Labels))?/, "").replace(/\]\..*/, "]"),
+  );
+  const names = [...new Set(shortNames)];
+  const more = names.length - changesShownMax;
+  const fields = [...names.slice(0, changesShownMax), ...(more > 0 ? [`${more} more`] : [])];
   const origin = [Release > 0 ? `release ${Release}` : "", causes[Cause]].filter(Boolean);
   return [origin.join(", "), fields.join(", ")].filter(Boolean).join(": ");
 }

@@ -8,6 +8,8 @@ import { startAllocator } from "../../../src/manager/allocator/allocator-loop.ts
 import { applyPreflightStatus } from "../../../src/manager/dispatcher/preflight-index.ts";
 import { nextStatus } from "../../../src/manager/dispatcher/status-intake.ts";
 import { startOrchestration } from "../../../src/manager/orchestrator/orchestration.ts";
+import { withUpdatedSpec } from "../../../src/manager/orchestrator/revisions/replace-spec.ts";
+import { rolloutStateOf } from "../../../src/manager/orchestrator/rollout-state.ts";
 import {
   hasEnded,
   isUnassigned,
@@ -70,14 +72,8 @@ export class LeaderLoops {
       const old = tx.get("service", id);
       if (old === undefined) tx.create("service", aService({ id, spec, specVersion: null }));
       else {
-        tx.update("service", {
-          ...old,
-          spec,
-          specVersion: null,
-          previousSpec: old.spec,
-          previousSpecVersion: old.specVersion,
-          updateStatus: null,
-        });
+        const nowMs = this.memory.clock.now();
+        tx.update("service", withUpdatedSpec(old, spec, rolloutStateOf(tx, old, nowMs), { nowMs }));
       }
     });
     await this.memory.clock.run(200);

@@ -1,25 +1,14 @@
 import type { Service } from "../../../gen/skep/Service.ts";
-import type { Task } from "../../../gen/skep/Task.ts";
 import { restartPolicyOf } from "../../../model/defaults.ts";
 import { isNodeFault } from "../../../model/pressure.ts";
-import { reasonOf } from "../../../model/reasons.ts";
 import type { Action } from "../actions.ts";
 import { fitsNowhere } from "../handover/handover.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
 import { nodeFaultRetryAtMs } from "../node-faults.ts";
 import { mayRestart } from "../restart-policy.ts";
-import { planFallback } from "../revisions/fallback.ts";
-import { recoverRollbackTarget } from "../revisions/older-versions/lost-target.ts";
 import { outcomeAtCompletion } from "../revisions/outcome.ts";
-import { planRecovery } from "../revisions/recovery.ts";
 import { isRunning, type Slot } from "../slots.ts";
-import {
-  createdAtMs,
-  endedByItself,
-  observedAtMs,
-  specVersionOf,
-  stopTask,
-} from "../task-queries.ts";
+import { endedByItself, observedAtMs, specVersionOf } from "../task-queries.ts";
 import type { GateVerdict } from "../update-gate.ts";
 import {
   activeUpdateConfigOf,
@@ -32,17 +21,16 @@ import {
   continueUpdate,
   failUpdate,
   isPaused,
-  isPausedByFailure,
   isUpdating,
   startedAtMs,
 } from "../update-status.ts";
-import { type Alternation, alternationOf } from "./alternation.ts";
+import type { Alternation } from "./alternation.ts";
 import { heldAfterFailure, heldHandovers } from "./held-handovers.ts";
+import { planPause } from "./pause.ts";
 import type { Reservation } from "./reserved-slots.ts";
 import { inUpdateOrder, reserveSlots } from "./reserved-slots.ts";
 import {
   failuresOf,
-  isSlotWorking,
   isUnschedulable,
   needsUpdate,
   progressOf,
@@ -134,30 +122,6 @@ function slotsToSkip(
   const canSkip = (item: TrackedSlot, index: number) =>
     index < toleratedCount || (isServing && isUnschedulable(service, item));
   return new Set(tracked.filter(isStranded).filter(canSkip));
-}
-
-function planPause(service: Service, slots: readonly Slot[], nowMs: number): UpdatePlan {
-  const held = isPausedByFailure(service)
-    ? heldAfterFailure(service, slots, nowMs)
-    : new Set<Slot>();
-  const alternation = alternationOf(service, slots, nowMs);
-  // The task has been waiting for its turn since before the old task was restarted, and no old task works yet.
-  const awaitsTurn = ({ dirty }: Slot, task: Task) =>
-    alternation?.worksOld === false && dirty.every((old) => createdAtMs(old) > createdAtMs(task));
-  // Withdraw successors that would take over despite the pause, once the old task crashes or capacity frees up.
-  const isWithdrawn = (slot: Slot, task: Task) =>
-    (held.has(slot) && task.desiredState === "READY" && !awaitsTurn(slot, task)) ||
-    reasonOf(task)?.kind === "no-node";
-  const unstarted = slots
-    .filter((slot) => slot.outdated && isSlotWorking(slot))
-    .flatMap((slot) => slot.clean.filter((task) => isWithdrawn(slot, task)));
-  const actions = [
-    ...unstarted.map(stopTask),
-    ...planFallback(service, slots, nowMs),
-    ...planRecovery(service, slots, nowMs),
-    ...recoverRollbackTarget(service, slots),
-  ];
-  return { actions, held, alternation };
 }
 
 interface Limits {

@@ -31,8 +31,11 @@ export class World implements Runtime {
   /** The runs that do the service's work now. A periodic command does so if the last run in its slot has worked. */
   serving(replicas: number): AppRun[] {
     if (!this.#project.isPeriodic) return this.runs.filter(({ isUp, works }) => isUp && works);
-    const lastRuns = new Map(this.runs.map((run) => [run.slot, run]));
-    return [...lastRuns.values()].filter(({ works }) => works).slice(0, replicas);
+    // Slots that a scaling has removed have not run lately.
+    const lastRuns = this.runs.filter(
+      (run) => run === this.runs.findLast(({ slot }) => slot === run.slot),
+    );
+    return lastRuns.slice(Math.max(0, lastRuns.length - replicas)).filter(({ works }) => works);
   }
 
   rejects(): boolean {

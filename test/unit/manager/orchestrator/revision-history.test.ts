@@ -191,6 +191,11 @@ describe("a long history", () => {
     assert.deepEqual(numbers, [2, 4, 5, 6, 7, 8, 9, 10, 11, 12]);
   });
 
+  it("refuses a rollback whose rights were checked for another target", () => {
+    const request = { authorizedTarget: 2 };
+    assert.throws(() => rollbackSpecOf(afterSteps(["v1", "v2"]), request), /out of sequence/);
+  });
+
   it("gives an older leader the same target, and gets it back from that", () => {
     for (const steps of [
       ["v1", "v2"],

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
+import { describeRevision, type RevisionJson } from "../../../../src/api/wire/revision.ts";
 import type { ServiceJson } from "../../../../src/api/wire/service.ts";
 import { parseRegistryAuth } from "../../../../src/model/images/registry-auth.ts";
 import { readServiceSpec } from "../../../../src/rest/translate/services/service-spec.ts";
@@ -188,6 +189,7 @@ describe("the deployer of a stack", () => {
       "/services/bank_x/logs?stdout=1",
       "/configs/bank_x",
       "/services/bank_x/metrics",
+      "/services/bank_x/revisions",
       "/routes/top?name=bank_x",
     ]) {
       assert.equal(await api.missingRight("ci", `GET ${path}`), "deploy=bank");
@@ -209,6 +211,24 @@ describe("the deployer of a stack", () => {
     assert.equal(
       await api.missingRight("ci", `${await update("shop_x")}&rollback=previous`, service()),
       "admin",
+    );
+  });
+
+  it("may restore a chosen revision only with the rights for its spec", async () => {
+    const named = (fields: object) => service({ ...of("shop", "chosen"), ...fields });
+    await api.allowed("root", "POST /services/create", named(bind));
+    for (const Env of [["A=1"], ["A=2"]])
+      await api.allowed("ci", await update("shop_chosen"), named(container({ Env })));
+    const restore = async (number: number) => `${await update("shop_chosen")}&rollback=${number}`;
+    assert.equal(await api.missingRight("ci", await restore(1), service()), "admin");
+    await api.allowed("ci", await restore(2), service());
+    const revisions = await api.allowed<RevisionJson[]>(
+      "ci",
+      "GET /services/shop_chosen/revisions",
+    );
+    assert.deepEqual(
+      revisions.map((revision) => `${revision.Author}: ${describeRevision(revision)}`),
+      ["ci: rollback to 2: Env[A]", "ci: Env[A]", "ci: Mounts[/d], Env[A]", "root: created"],
     );
   });
 
