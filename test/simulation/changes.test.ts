@@ -33,7 +33,16 @@ describe("the commands of a team in the simulator", function () {
         ...["push", "deploy", "update", "retry", "scale", "set", "rotate", "overlap", "lose node"],
         ...["rejected", "never healthy", "exits", "crashes", "crashes late"],
         ...["new format", "bad migration", "rollback: success", "service rollback: success"],
-        ...["outage", "new password", "periodic", "change port", "restart", "undo", "redeploy"],
+        ...[
+          "outage",
+          "new password",
+          "periodic",
+          "change port",
+          "restart",
+          "undo",
+          "restore",
+          "redeploy",
+        ],
       ],
     );
   });

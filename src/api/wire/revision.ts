@@ -13,14 +13,16 @@ export interface RevisionJson {
   readonly Cause: "update" | "rollback" | "automatic-rollback" | "abandoned-rollback";
   /** The revision whose spec a rollback has restored, or 0. */
   readonly Restores: number;
-  /** A rollback replaced the revision while it was failing, so it is not the target of a later one. */
+  /** A rollback replaced the revision while it was failing, so a second rollback does not restore it. */
   readonly LeftFailing: boolean;
   readonly IsCurrent: boolean;
   /** A rollback without a number restores this revision. For the current one, it undoes a scaling or changes nothing. */
   readonly IsTarget: boolean;
   /** The names of the fields that differ from the revision before, if that is retained. */
   readonly Changes: readonly string[];
-  readonly Spec: ServiceSpecJson;
+  readonly Image: string;
+  /** Only for users who may change the service, since it can hold values that Skep no longer knows to be secret. */
+  readonly Spec?: ServiceSpecJson;
 }
 
 const changesShownMax = 4;

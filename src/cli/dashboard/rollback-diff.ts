@@ -14,8 +14,9 @@ export async function rollbackDiff({
   const service = await client.services.inspect(textField(body, "id"));
   const to = field(body, "to") === undefined ? undefined : countField(body, "to");
   const revisions = to === undefined ? [] : await client.services.revisions(service.ID);
-  const chosen = revisions.find((revision) => revision.Number === to);
-  if (to !== undefined && !chosen) throw new ApiError(404, `The service has no revision ${to}.`);
+  const chosen = revisions.find((revision) => revision.Number === to)?.Spec;
+  if (to !== undefined && !chosen)
+    throw new ApiError(404, `Revision ${to} is gone, or you may not restore it.`);
   const diff = (await rollbackChanges(client, service, chosen)).join("\n");
   const stack = service.Spec.Labels[stackLabel];
   if (!stack) return diff;

@@ -1,7 +1,7 @@
 import { autoscaleLabel } from "../../api/syntax/autoscale/policy.ts";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { describeStorage } from "../../api/syntax/storage-path.ts";
-import { isUpdatePaused } from "../../api/wire/reasons.ts";
+import { isRollbackAbandoned, isUpdatePaused } from "../../api/wire/reasons.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
@@ -157,7 +157,8 @@ async function putService(
   }
   // An update without changes is needed to send new registry credentials to the nodes.
   const sendsCredentials = Object.keys(headers).length > 0;
-  if (!changesService(step) && !sendsCredentials) {
+  // It also clears the status of an abandoned rollback, which the wait would take for a failure of this deploy.
+  if (!changesService(step) && !sendsCredentials && !isRollbackAbandoned(current)) {
     if (current.Stopped) await session.client.services.start(current.ID);
     session.print(current.Stopped ? `Starting service ${name}` : `Service ${name} is up to date`);
     return current.ID;

@@ -34,21 +34,21 @@ async function listHistory(session: Session, name: string, options: { format?: s
   const revisions = await session.client.services
     .revisions(name)
     .catch(explainOldDaemon("skep service history"));
-  const stack = revisions[0]?.Spec.Labels[stackLabel];
+  const stack = revisions[0]?.Spec?.Labels[stackLabel];
   if (stack) await redactStoredValues(session, stack);
   const rows = revisions.map((revision) => rowOf(revision, session.now()));
   printList(session, columns, rows, options);
 }
 
 function rowOf(revision: RevisionJson, nowMs: number): string[] {
-  const { Outcome, CreatedAt, Author, Release, Spec } = revision;
+  const { Outcome, CreatedAt, Author, Release, Image } = revision;
   return [
     String(revision.Number),
     Outcome,
     revisionRole(revision),
     formatAge(nowMs - parseTime(CreatedAt)),
     Author,
-    Spec.TaskTemplate.ContainerSpec?.Image?.replace(/@.*/, "") ?? "",
+    Image.replace(/@.*/, ""),
     describeRevision(revision),
     CreatedAt,
     Release > 0 ? String(Release) : "",

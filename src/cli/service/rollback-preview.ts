@@ -1,5 +1,4 @@
-import type { RevisionJson } from "../../api/wire/revision.ts";
-import type { ServiceJson } from "../../api/wire/service.ts";
+import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { compareSpecs } from "../../project/plan/compare-specs.ts";
 import { withCurrentReplicas } from "../../project/plan/plan-stack.ts";
 import { changeLine } from "../../project/plan/print-diff.ts";
@@ -9,11 +8,11 @@ import type { Session } from "../session.ts";
 export async function rollbackChanges(
   client: Session["client"],
   service: ServiceJson,
-  chosen?: RevisionJson,
+  chosen?: ServiceSpecJson,
 ): Promise<string[]> {
   const { Spec, PreviousSpec = Spec } = service;
-  const Mode = Spec.Mode.Replicated ? Spec.Mode : chosen?.Spec.Mode;
-  const restored = chosen && Mode ? { ...chosen.Spec, Mode } : PreviousSpec;
+  const Mode = Spec.Mode.Replicated ? Spec.Mode : chosen?.Mode;
+  const restored = chosen && Mode ? { ...chosen, Mode } : PreviousSpec;
   const networks = await client.networks.list();
   const networkNameOf = (id: string) => networks.find(({ Id }) => Id === id)?.Name;
   return compareSpecs(Spec, withCurrentReplicas(restored, service), networkNameOf).map(changeLine);

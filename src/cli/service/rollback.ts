@@ -77,7 +77,7 @@ async function summaryOf(
   flags: RollbackFlags,
 ): Promise<string> {
   const { Name, Labels } = service.Spec;
-  const chosen = flags.to === undefined ? undefined : target;
+  const chosen = flags.to === undefined ? undefined : target.Spec;
   const changes = await rollbackChanges(session.client, service, chosen);
   if (changes.length === 0) return "";
   const heading = target.IsCurrent

@@ -32,7 +32,7 @@ export function rollbackSpecOf(
     return { spec: current, restores, warnings: [unchangedWarning(service, rollbackTo)] };
   // `withDatabaseImageOf` returns a new spec only if going back would downgrade a database's image.
   const isDowngrade = withDatabaseImageOf(spec, current) !== spec;
-  const warning = `service ${name} is a database, whose previous image may not read what the present one has written`;
+  const warning = `service ${name} is a database, and the restored image may not read what the present one has written`;
   return { spec, restores, warnings: isDowngrade ? [warning] : [] };
 }
 

@@ -1,4 +1,4 @@
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { ClusterError, errorMessage, failedPrecondition } from "../../base/errors.ts";
 import type { JobStatus } from "../../gen/skep/JobStatus.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
@@ -11,6 +11,7 @@ import { isJob, serviceModeOf } from "../../model/service-mode.ts";
 import { differsOnlyInReplicas } from "../../model/specs/same-specs.ts";
 import { toTimestamp } from "../../model/time.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
+import { type FileReference, filesOf, fileTables } from "../common/file-references.ts";
 import { requireServiceFeatures } from "../features/admit.ts";
 import { firstHistory } from "../orchestrator/revisions/next-history.ts";
 import {
@@ -206,6 +207,14 @@ function pauseWarnings({ spec, updateStatus }: Service): string[] {
 
 // Objects that only an earlier revision uses may have been removed, because only current specs protect them.
 function checkReferences(tx: Transaction, name: string, previousSpec: ServiceSpec): void {
+  for (const table of fileTables) {
+    const isPruned = ([id, file]: FileReference) => !tx.get(table, id) && tx.byName(table, file);
+    const [, file] = filesOf(previousSpec.task, table).find(isPruned) ?? [];
+    if (file !== undefined)
+      throw failedPrecondition(
+        `service ${name} cannot be rolled back: its version of ${table} ${file} no longer exists; make the other changes with \`skep service update ${name}\``,
+      );
+  }
   try {
     resolveReferences(tx, previousSpec);
   } catch (error) {

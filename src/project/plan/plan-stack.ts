@@ -3,6 +3,7 @@ import { autoscaleIn, parsePolicy, withinBounds } from "../../api/syntax/autosca
 import { hasOwnEncryption } from "../../api/syntax/network-settings.ts";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { NetworkJson } from "../../api/wire/network.ts";
+import { isUpdatePaused } from "../../api/wire/reasons.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { defined } from "../../base/defined.ts";
 import { scopedName } from "../names.ts";
@@ -163,14 +164,11 @@ export function hasChanges(plan: StackPlan, prune: boolean): boolean {
   );
 }
 
-/** Whether the step creates or updates its service. */
+/** Whether the step creates or updates its service. Writing the same spec again resumes a paused update. */
 export function changesService({ present, changes, runsAgain }: ServiceStep): boolean {
-  return present === undefined || changes.length > 0 || runsAgain === true || resumes(present);
-}
-
-/** Whether deploying the service's own spec again has an effect: it resumes a pause, or ends an abandoned rollback. */
-export function resumes({ UpdateStatus, JobStatus }: ServiceJson): boolean {
-  return JobStatus === undefined && UpdateStatus?.State?.endsWith("paused") === true;
+  return (
+    present === undefined || changes.length > 0 || runsAgain === true || isUpdatePaused(present)
+  );
 }
 
 /** The spec to submit. It preserves the `ForceUpdate` counter, because any change to it replaces all tasks. */

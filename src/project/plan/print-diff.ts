@@ -1,8 +1,9 @@
 import type { DryRunResponseJson, DryRunServiceJson } from "../../api/wire/dry-run.ts";
+import { isUpdatePaused } from "../../api/wire/reasons.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { byText, groupBy } from "../../base/lists.ts";
 import { type FieldChange, flatFields } from "./compare-specs.ts";
-import { type FileStep, resumes, type ServiceStep, type StackPlan } from "./plan-stack.ts";
+import type { FileStep, ServiceStep, StackPlan } from "./plan-stack.ts";
 
 export const noReplacementLine = "    no task is replaced";
 
@@ -61,7 +62,7 @@ function serviceLines({ name, spec, present, changes, runsAgain }: ServiceStep):
   if (present === undefined) return newServiceLines(spec);
   if (runsAgain) return [`~ service ${name} has failed, and runs again`];
   if (changes.length === 0)
-    return resumes(present) ? [`~ service ${name} has a paused update, which resumes`] : [];
+    return isUpdatePaused(present) ? [`~ service ${name} has a paused update, which resumes`] : [];
   return [`~ service ${name}`, ...changes.map((change) => `    ${changeLine(change)}`)];
 }
 

@@ -43,7 +43,6 @@ describe("the revisions of what 0.7.0 has stored", function () {
         for (const line of commands) await run(`${line} -q NAME`, [0, 1]);
       }),
     );
-    assert.match(await userOf("updated").run("rollback --to 1 NAME", [1]), /daemon is too old/);
     await restartAs(projectRoot);
   });
   after(async () => await cluster?.destroy());

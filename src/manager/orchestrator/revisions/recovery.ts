@@ -1,7 +1,7 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import { updateReasonOf, updateState, userRequestReason } from "../../../model/reasons.ts";
 import { rollbackSettings } from "../../../model/rollback-settings.ts";
-import { currentRevisionOf, isRolledOut } from "../../../model/specs/revisions.ts";
+import { currentRevisionOf } from "../../../model/specs/revisions.ts";
 import { awaitsFallback } from "../../../model/specs/spec-history.ts";
 import { toTimestamp } from "../../../model/time.ts";
 import type { Action } from "../actions.ts";
@@ -10,6 +10,7 @@ import type { Slot } from "../slots.ts";
 import { specVersionOf } from "../task-queries.ts";
 import { completePausedUpdate, isPausedByFailure, isRollback } from "../update-status.ts";
 import { assessSlots } from "./outcome.ts";
+import { mayReturnToPrevious } from "./return-to-previous.ts";
 import { earliestOldProofMs } from "./slot-health.ts";
 
 /** Ends a pause after a failure, once the tasks show which of its two revisions can run. */
@@ -18,7 +19,7 @@ export function planRecovery(service: Service, slots: readonly Slot[], nowMs: nu
   const { isSettled, isServing, nextProofMs } = assessSlots(service, slots, nowMs);
   if (isSettled) return [completePausedUpdate(service, nowMs)];
   // An update whose old revision serves stays paused: whether to try the new one again is the user's decision.
-  const mayBeReplaced = isRollback(service) && !isServing && !isRolledOut(service);
+  const mayBeReplaced = isRollback(service) && !isServing && mayReturnToPrevious(service);
   const isPrevious = createContainerMatcher(service.previousSpec);
   const previousSlots = mayBeReplaced ? slots.filter(({ dirty }) => dirty.some(isPrevious)) : [];
   const previousProofMs = earliestOldProofMs(service, previousSlots, nowMs);

@@ -16,6 +16,7 @@ import { newSpecHistory, specHistoryOf } from "../../../model/specs/spec-history
 import { toTimestamp } from "../../../model/time.ts";
 import { isPausedByFailure, isRollback } from "../update-status.ts";
 import { type Authorship, nextHistory, type ReplacedState } from "./next-history.ts";
+import { previousWritesData } from "./return-to-previous.ts";
 import { withHistory } from "./rollback-target.ts";
 
 // These functions return the service after each kind of spec write. `state` is that of the replaced spec. A null
@@ -104,12 +105,13 @@ export function withRestoredSpec(
     nextHistory(service, spec, state, { ...write, cause: "CAUSE_ROLLBACK" }),
   );
   if (sameRevision(service.spec, spec)) return withFallback(next, specHistoryOf(service).fallback);
+  const undone = fallbackFor(spec, service.spec, !state.isFailing || state.isServing);
   if (revisionHistoryOf(next).previous === currentRevisionOf(service).number)
-    return withFallback(next, fallbackFor(spec, service.spec, !state.isFailing || state.isServing));
+    return withFallback(next, undone);
   // `previousSpec` is an earlier revision than the one that this rollback undoes.
-  const undone = next.previousSpec && withDatabaseImageOf(next.previousSpec, service.spec);
+  const fallback = previousWritesData(next) ? undone : fallbackFor(spec, next.previousSpec, true);
   return {
-    ...withFallback(next, fallbackFor(spec, undone, true)),
+    ...withFallback(next, fallback),
     updateStatus: { ...updateStatus, rollback: rollbackSettings(service.spec, spec) },
   };
 }

@@ -58,11 +58,16 @@ function chooseTarget(spec: ServiceSpec, { revisions }: RevisionHistory): Revisi
   const current = must(revisions.at(-1), "the current revision");
   // After an abandoned rollback, the next rollback tries the same target again.
   const isAbandoned = current.cause === "CAUSE_ABANDONED_ROLLBACK";
+  // A revision that was left failing is excluded only until the next update, so a second rollback cannot bring it back.
+  const lastUpdate = revisions.findLast(({ cause }) => cause === "CAUSE_UPDATE")?.number ?? 0;
+  const isExcluded = (other: Revision) =>
+    (other.leftFailing && other.number >= lastUpdate) ||
+    (isAbandoned && sameRevision(other.spec, spec));
   const candidates = revisions
     .slice(0, -1)
     // A rollback that was superseded before it could finish stands for the revision that it was restoring.
     .map((other) => (other.outcome === "REVISION_OPEN" && restoredBy(other, revisions)) || other)
-    .filter((other) => !other.leftFailing && !(isAbandoned && sameRevision(other.spec, spec)));
+    .filter((other) => !isExcluded(other));
   const earlier =
     candidates.findLast(({ outcome }) => outcome === "REVISION_COMPLETED") ??
     candidates.findLast(({ outcome }) => outcome === "REVISION_OPEN") ??

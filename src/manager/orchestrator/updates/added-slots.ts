@@ -7,11 +7,12 @@ import type { Action } from "../actions.ts";
 import type { DecisionContext } from "../new-task.ts";
 import { createTask } from "../new-task.ts";
 import { assessSlots } from "../revisions/outcome.ts";
+import { hasHandedOverData, previousWritesData } from "../revisions/return-to-previous.ts";
 import { earliestProofMs } from "../revisions/slot-health.ts";
 import type { Slot, SlotKey } from "../slots.ts";
 import type { NodeLookup } from "../task-queries.ts";
 import { isPaused } from "../update-status.ts";
-import { createPreviousTask, hasHandedOverData, previousWritesData } from "./old-tasks.ts";
+import { createPreviousTask } from "./old-tasks.ts";
 
 /** Whether the service is paused in an update, or was scaled during one. Its new spec may not work. */
 export function isUnfinishedUpdate({ updateStatus, specHistory }: Service): boolean {

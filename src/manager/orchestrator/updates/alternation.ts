@@ -1,12 +1,6 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { restartPolicyOf } from "../../../model/defaults.ts";
-import { withDatabaseImageOf } from "../../../model/specs/database-image.ts";
-import {
-  currentRevisionOf,
-  isRolledOut,
-  revisionHistoryOf,
-} from "../../../model/specs/revisions.ts";
 import { awaitsFallback } from "../../../model/specs/spec-history.ts";
 import { constraintsAllow } from "../../../model/volumes/allowed-nodes.ts";
 import type { Action } from "../actions.ts";
@@ -14,6 +8,7 @@ import { createContainerMatcher, isTaskDirty } from "../dirty.ts";
 import { fitsNowhere } from "../handover/handover.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
 import { isAttempt, mayRestart } from "../restart-policy.ts";
+import { mayReturnToPrevious } from "../revisions/return-to-previous.ts";
 import {
   earliestOldProofMs,
   earliestProofMs,
@@ -32,8 +27,8 @@ import {
   specVersionOf,
 } from "../task-queries.ts";
 import { activeUpdateConfigOf } from "../update-settings.ts";
-import { isPausedByFailure, isRollback, startedAtMs } from "../update-status.ts";
-import { createPreviousTask, hasHandedOverData, previousWritesData } from "./old-tasks.ts";
+import { isPausedByFailure, startedAtMs } from "../update-status.ts";
+import { createPreviousTask } from "./old-tasks.ts";
 import { fallbackOf } from "./stand-in.ts";
 
 // An update or rollback that a failure has paused has two revisions: the current one, and the one in `previousSpec`. A
@@ -63,7 +58,7 @@ export function alternationOf(
   return {
     worksCurrent: earliestProofMs(service, slots, nowMs) <= nowMs,
     worksOld: earliestOldProofMs(service, slots, nowMs) <= nowMs,
-    mayReturn: mayReturn(service),
+    mayReturn: mayReturnToPrevious(service),
     firstToTry: slots.find(hasLeftOldSpec) ?? slots[0],
   };
 }
@@ -126,18 +121,6 @@ function nextTurn(
   const hasAlternated = previousTasksOf(service, slot.tasks).some((task) => isRetry(service, task));
   const isPreviousDue = hasLostTurn && !worksCurrent && (!worksOld || hasAlternated);
   return isPreviousDue && mayTryPrevious ? "previous" : undefined;
-}
-
-function mayReturn(service: Service): boolean {
-  const { spec, previousSpec } = service;
-  const { revisions, previous } = revisionHistoryOf(service);
-  const { number, cause } = currentRevisionOf(service);
-  if (!previousSpec || previous === number) return false;
-  if (isRolledOut(service) || hasHandedOverData(service)) return false;
-  if (!isRollback(service)) return !previousWritesData(service);
-  // A rollback may return to the revision that it undoes. Any other must not change the image of a database.
-  const isUndone = previous === revisions.at(-2)?.number || cause === "CAUSE_ABANDONED_ROLLBACK";
-  return isUndone || withDatabaseImageOf(previousSpec, spec) === previousSpec;
 }
 
 function mayStartCurrent(service: Service, { tasks }: Slot): boolean {

@@ -1,9 +1,6 @@
 import { defined } from "../../../base/defined.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
-import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
-import { isDatabase } from "../../../model/database.ts";
-import { writesToMounts } from "../../../model/defaults.ts";
 import type { Action } from "../actions.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
 import type { Slot, SlotKey } from "../slots.ts";
@@ -46,20 +43,6 @@ export function createPreviousTask(
   // The allocator fills in the rest of the endpoint.
   const endpoint = { spec: spec?.endpoint ?? null, ports: [], virtualIps: [] };
   return asOldTask(service, { ...task, endpoint });
-}
-
-/** Whether a task of the previous spec would write to data that the current spec may have converted. */
-export function previousWritesData({ previousSpec, kept }: Service): boolean {
-  return writesData(previousSpec) || Boolean(kept?.volumes.length);
-}
-
-/** Whether another service has taken over data that an earlier spec may write to. */
-export function hasHandedOverData({ handover }: Service): boolean {
-  return Boolean(handover?.yielded.length);
-}
-
-function writesData(spec: ServiceSpec | null): boolean {
-  return writesToMounts(spec) || isDatabase(spec);
 }
 
 // The task has the old spec version. The action carries the current one, to detect a concurrent update.

@@ -7,13 +7,13 @@ export interface ServiceState {
   readonly settings: Settings;
   readonly replicas: number;
   readonly isPaused: boolean;
+  readonly isRollback: boolean;
 }
 
 /** A step that has ended. `requested` is the spec that its command has sent. */
 export interface Step {
   readonly action: Action;
   readonly requested: Settings | undefined;
-  readonly hasSucceeded: boolean;
   readonly before: ServiceState;
 }
 
@@ -36,9 +36,23 @@ export class Oracle {
   /** The spec with which Swarm would restart tasks: the one that the last command has left. */
   #swarmSpec: Settings;
 
+  #lastCommand = { runCount: 0, expected: [] as Settings[], isRestore: false };
+
   constructor(project: Project, world: World, first: Settings) {
     [this.#project, this.#world, this.#swarmSpec] = [project, world, first];
     this.#versions = [{ settings: first, hasWorked: true, wasLeftFailing: false }];
+  }
+
+  /** Notes what may run from now on without having been asked for: what has the data now. */
+  beforeCommand({ settings }: ServiceState): void {
+    const { runs } = this.#world;
+    const lastRuns = runs.filter((run) => run === runs.findLast(({ slot }) => slot === run.slot));
+    const present = [...lastRuns, ...runs.filter(({ isUp }) => isUp)].map((run) => run.settings);
+    this.#lastCommand = {
+      runCount: runs.length,
+      expected: [settings, ...present],
+      isRestore: false,
+    };
   }
 
   /** Checks the spec that a command has left. `written` is the service right after the command's first write. */
@@ -46,16 +60,29 @@ export class Oracle {
     const violation =
       step.action.kind === "undo" ? this.#checkUndo(step, written) : checkKept(step, after);
     const wasFailing = !this.#world.canRun(step.before.settings);
-    this.#add(written.settings, step.action.kind === "undo" && wasFailing);
+    // Only a rollback that follows another one avoids a revision that was left failing.
+    const isUpdate = step.requested && keyOf(written.settings) !== keyOf(step.before.settings);
+    for (const version of isUpdate ? this.#versions : []) version.wasLeftFailing = false;
+    this.#add(written.settings, ["undo", "restore"].includes(step.action.kind) && wasFailing);
     this.#add(after.settings, true);
     if (step.before.replicas !== written.replicas) this.#wasScaledLast = true;
     this.#swarmSpec = after.settings;
+    this.#lastCommand.expected.push(written.settings);
+    // Repeating an unfinished rollback leaves the revision that it undoes in play.
+    const repeatsRollback =
+      step.before.isRollback && keyOf(written.settings) === keyOf(step.before.settings);
+    this.#lastCommand.isRestore = step.action.kind === "restore" && !repeatsRollback;
     return violation;
   }
 
   /** Checks what runs. This may need time to become true. */
   checkTasks(step: Step, now: ServiceState): string | undefined {
-    return this.#checkWhole() ?? this.#checkHealed(now) ?? this.#checkResumed(step, now);
+    return (
+      this.#checkWhole() ??
+      this.#checkData() ??
+      this.#checkHealed(now) ??
+      this.#checkResumed(step, now)
+    );
   }
 
   /** Records whether the present spec works, once the service has come to rest. */
@@ -84,9 +111,7 @@ export class Oracle {
   #checkUndo({ before }: Step, written: ServiceState): string | undefined {
     const current = this.#versions.at(-1);
     const earlier = this.#versions.slice(0, -1);
-    const target = earlier.findLast(
-      (version) => version.hasWorked !== false && !version.wasLeftFailing,
-    );
+    const target = earlier.findLast((version) => this.#mayBeTarget(version));
     // A scaling is undone only if its revision has worked. After a rollback, the target may be the present spec.
     const mayUndoScaling = this.#wasScaledLast && current?.hasWorked !== false;
     if (!target?.hasWorked || mayUndoScaling || keyOf(target.settings) === keyOf(before.settings))
@@ -95,6 +120,10 @@ export class Oracle {
       return `a rollback misses the last version that worked: ${keyOf(written.settings)} for ${keyOf(target.settings)}`;
     const hasOtherCount = before.replicas > 0 && written.replicas === 0;
     return hasOtherCount && this.#wasScaledLast ? "a rollback stops all replicas" : undefined;
+  }
+
+  #mayBeTarget({ hasWorked, wasLeftFailing }: Version): boolean {
+    return hasWorked !== false && !wasLeftFailing;
   }
 
   #checkWhole(): string | undefined {
@@ -107,14 +136,23 @@ export class Oracle {
     return mixed && `a task mixes two revisions: ${keyOf(mixed.settings)}`;
   }
 
+  // Any version may convert the data, so a rollback to a chosen revision must not start a third one.
+  #checkData(): string | undefined {
+    const { runCount, expected, isRestore } = this.#lastCommand;
+    if (!this.#project.hasVolume || !isRestore) return undefined;
+    const keys = expected.map((settings) => keyOf(settings, changedInPlace));
+    const stray = this.#world.runs
+      .slice(runCount)
+      .find(({ settings }) => !keys.includes(keyOf(settings, changedInPlace)));
+    return stray && `a revision that nobody chose starts on the data: ${keyOf(stray.settings)}`;
+  }
+
   // Swarm restarts every failed task with the service's spec, whatever the state of its update.
   #checkHealed({ settings, replicas, isPaused }: ServiceState): string | undefined {
     const count = this.#world.serving(replicas).length;
     if (this.#world.canRun(this.#swarmSpec) && count < replicas)
       return `a service stays down where Swarm would heal it: ${count} of ${replicas}`;
-    const old = this.#versions.findLast(
-      (version) => version.hasWorked !== false && !version.wasLeftFailing,
-    );
+    const old = this.#versions.findLast((version) => this.#mayBeTarget(version));
     const hasOtherOld = old?.hasWorked && keyOf(old.settings) !== keyOf(settings);
     const mayReturn =
       isPaused && !this.#project.hasVolume && hasOtherOld && old !== this.#versions.at(-1);

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { must } from "../../../../src/base/assert.ts";
 import { errorMessage } from "../../../../src/base/errors.ts";
 import type { Service } from "../../../../src/gen/skep/Service.ts";
+import { currentRevisionOf } from "../../../../src/model/specs/revisions.ts";
 import { isTerminal } from "../../../../src/model/task-state.ts";
 import { writeFiles } from "../../../support/folders.ts";
 import type { SimGround } from "../ground.ts";
@@ -80,7 +81,7 @@ export class OutagePlay {
   async #take(action: Action): Promise<string | undefined> {
     const before = this.#state();
     const { line, requested } = this.#prepare(action, before);
-    let step: Step = { action, requested, before, hasSucceeded: true };
+    const step: Step = { action, requested, before };
     if (line !== undefined) {
       let written: ServiceState | undefined;
       const unsubscribe = this.#ground.leader.store.subscribe(() => {
@@ -89,10 +90,10 @@ export class OutagePlay {
           keyOf(now.settings) !== keyOf(before.settings) || now.replicas !== before.replicas;
         if (hasChanged) written ??= now;
       });
-      const { result } = await runCommand(this.#ground, line, this.story);
+      this.#oracle.beforeCommand(before);
+      await runCommand(this.#ground, line, this.story);
       await settle(this.#ground);
       unsubscribe();
-      step = { ...step, hasSucceeded: result === "success" };
       const violation = this.#oracle.checkCommand(step, written ?? before, this.#state());
       if (violation) return violation;
     }
@@ -120,6 +121,10 @@ export class OutagePlay {
         return { line: `service resume${detach} ${serviceName}` };
       case "undo":
         return { line: `service rollback${detach} ${serviceName}` };
+      case "restore": {
+        const number = Math.max(1, currentRevisionOf(this.#service()).number - action.back);
+        return { line: `service rollback${detach} --to ${number} ${serviceName}` };
+      }
       case "redeploy":
         return { line: this.#deployLine(before.replicas), requested: this.#file };
       default:
@@ -182,6 +187,7 @@ export class OutagePlay {
     return {
       settings: settingsOf(must(spec, "the spec")),
       replicas: spec?.replicated?.replicas ?? 0,
+      isRollback: updateStatus?.state.startsWith("ROLLBACK") === true,
       isPaused: updateStatus?.state.endsWith("PAUSED") === true,
     };
   }

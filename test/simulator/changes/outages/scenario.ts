@@ -7,6 +7,8 @@ export type Action =
   /** Gives a part of the spec a new value. A broken value makes the program crash. */
   | { readonly kind: "change"; readonly part: Part; readonly isBroken?: true }
   | { readonly kind: "scale"; readonly replicas: number }
+  /** A rollback to the revision that is so many before the current one. */
+  | { readonly kind: "restore"; readonly back: number }
   /** "outage" and "recovery" are those of the dependency, which takes the newest password with "new password". */
   | { readonly kind: "outage" | "recovery" | "new password" }
   | { readonly kind: "restart" | "unchanged write" | "resume" | "undo" | "redeploy" };
@@ -30,7 +32,7 @@ export function drawOutage(seed: number, length: number): Outage {
     parallelism: pick(1, 1, 2, 0),
     failureAction: pick("pause", "pause", "rollback", "rollback", "continue"),
     hasHealthCheck: !isPeriodic && pick(true, false),
-    hasVolume: pick(true, false, false, false),
+    hasVolume: pick(true, false, false),
     isPeriodic,
   };
   const actions = Array.from({ length }, () => drawEpisode(random)).flat();
@@ -48,7 +50,10 @@ function drawEpisode(random: Random): Action[] {
     pick<Action>(
       { kind: pick("restart", "unchanged write", "resume", "redeploy") },
       { kind: pick("restart", "undo", "undo") },
-      { kind: "scale", replicas: pick(1, 2, 4) },
+      pick<Action>(
+        { kind: "scale", replicas: pick(1, 2, 4) },
+        { kind: "restore", back: pick(0, 1, 2) },
+      ),
     );
   const some = (draw: () => Action) => Array.from({ length: pick(0, 1, 1, 2) }, draw);
   const meanwhile = () => some(() => pick(change, reaction, reaction)());

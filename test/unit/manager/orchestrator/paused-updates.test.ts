@@ -158,6 +158,24 @@ const pausedRollback = {
   ...updateWith({ state: "ROLLBACK_PAUSED", reason: { kind: "task-failed" } }),
 };
 
+/** A paused rollback whose revision has this cause, and has replaced the spec `replaced`. */
+const causedBy = (
+  cause: RevisionCause,
+  previousSpec = aServiceSpec(),
+  replaced = aServiceSpec(),
+) => ({
+  ...pausedRollback,
+  previousSpec,
+  revisionHistory: {
+    revisions: [
+      { number: 1, spec: replaced },
+      { number: 2, cause },
+    ],
+    previous: 1,
+    target: 1,
+  },
+});
+
 function nextActions({ seconds = 100, ...scene }: Scene & { seconds?: number }): string {
   const replicas = new Set(scene.tasks.map(({ slot }) => slot)).size;
   const { service, tasks, nodes } = staged({
@@ -239,13 +257,17 @@ table("the next task of a slot after a failure", nextActions, {
     { tasks: bothDown, service: { ...pausedRollback, previousSpec: withData } },
     "create v1 in 1 RUNNING",
   ],
+  "has no other revision with data": [
+    { tasks: bothDown, service: causedBy("CAUSE_ROLLBACK", withData) },
+    "create v2 in 1 READY",
+  ],
+  "has none after a rollback to the current revision": [
+    { tasks: bothDown, service: causedBy("CAUSE_UPDATE", withData, withData) },
+    "create v2 in 1 READY",
+  ],
 });
 
 const recovered = [next(1, ended("FAILED", 62, 61)), old(1, born(80), seen("RUNNING", 81))];
-const causedBy = (cause: RevisionCause) => ({
-  ...pausedRollback,
-  revisionHistory: { revisions: [{ number: 1 }, { number: 2, cause }], previous: 1, target: 1 },
-});
 
 table("a pause after a failure", nextActions, {
   "ends when all slots run the new revision": [{ tasks: [next(1), next(2)] }, "UPDATE_COMPLETED"],

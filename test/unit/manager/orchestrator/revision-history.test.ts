@@ -115,6 +115,10 @@ table("the spec after these steps", (steps: Step[]) => describeSpec(afterSteps(s
     ["v1", "v2", "outage", "rollback", "recovery", "rollback"],
     "v1x3",
   ],
+  "returns to that revision once the rollback has failed and an update follows": [
+    ["v1", "v2", "outage", "rollback", "v3", "fail"],
+    "v2x3",
+  ],
   "stays after a failed restart": [["v1", "v2", "outage", "restart", "fail"], "v2x3"],
   "stays after that of an open revision": [["v1", 0, "v2", "restart", "fail"], "v2x0"],
   "undoes a failed update that was restarted": [["v1", "bad1", "restart", "fail"], "v1x3"],

@@ -30,7 +30,7 @@ describe("the deployer of a stack", () => {
     daemon = await ControlDaemon.start({ networkDefaults: { vxlanPort: 7789 } });
     api = new GuardedApi(
       daemon,
-      "ci: deploy=shop network=proxy volume=media port=25\neu: deploy=shop_eu",
+      "ci: deploy=shop network=proxy volume=media port=25\neu: deploy=shop_eu\nviewer: read",
     );
     for (const [list, fields] of Object.entries({
       services: volume("shop_named_by_bank", of("bank")),
@@ -230,6 +230,11 @@ describe("the deployer of a stack", () => {
       revisions.map((revision) => `${revision.Author}: ${describeRevision(revision)}`),
       ["ci: rollback to 2: Env[A]", "ci: Env[A]", "ci: Mounts[/d], Env[A]", "root: created"],
     );
+    const specCounts = ["root", "ci", "viewer"].map(async (user) => {
+      const listed = await api.allowed<RevisionJson[]>(user, "GET /services/shop_chosen/revisions");
+      return listed.filter(({ Spec }) => Spec).length;
+    });
+    assert.deepEqual(await Promise.all(specCounts), [4, 4, 0]);
   });
 
   it("keeps stored credentials only for their registry", async () => {

@@ -1,0 +1,30 @@
+import type { Service } from "../../../gen/skep/Service.ts";
+import { isDatabase } from "../../../model/database.ts";
+import { writesToMounts } from "../../../model/defaults.ts";
+import { isRolledOut, revisionHistoryOf } from "../../../model/specs/revisions.ts";
+import { sameRevision } from "../../../model/specs/same-specs.ts";
+
+/**
+ * Whether Skep may start the service's previous spec by itself, after tasks of the unfinished current revision have
+ * started. These, or those of any revision in between, may have converted the data. A spec that writes data therefore
+ * returns only if a rollback has just replaced it.
+ */
+export function mayReturnToPrevious(service: Service): boolean {
+  const { revisions, previous } = revisionHistoryOf(service);
+  const [replaced, current] = [revisions.at(-2), revisions.at(-1)];
+  if (!service.previousSpec || !replaced || previous === current?.number) return false;
+  if (isRolledOut(service) || hasHandedOverData(service)) return false;
+  const isUndone =
+    current?.cause !== "CAUSE_UPDATE" && sameRevision(replaced.spec, service.previousSpec);
+  return isUndone || !previousWritesData(service);
+}
+
+/** Whether a task of the previous spec would write to data that a later spec may have converted. */
+export function previousWritesData({ previousSpec, kept }: Service): boolean {
+  return writesToMounts(previousSpec) || isDatabase(previousSpec) || Boolean(kept?.volumes.length);
+}
+
+/** Whether another service has taken over data that an earlier spec may write to. */
+export function hasHandedOverData({ handover }: Service): boolean {
+  return Boolean(handover?.yielded.length);
+}
