@@ -55,6 +55,12 @@ export function isPausedByFailure(service: Service): boolean {
   return isPaused(service) && updateReasonOf(service)?.kind !== "on-request";
 }
 
+/** Whether the update has failed because of its tasks' responses. That these tasks run proves nothing then. */
+export function hasFailedOnResponses(service: Pick<Service, "updateStatus">): boolean {
+  const isUpdate = service.updateStatus?.state === "UPDATE_PAUSED";
+  return isUpdate && updateReasonOf(service)?.kind === "bad-answers";
+}
+
 /** Whether a failure had paused the update or rollback, which then completed without a user's help. */
 export function hasHealed(service: Service): boolean {
   return updateReasonOf(service)?.kind === "healed";

@@ -14,6 +14,7 @@ export function newRevision(number: number, fields: Partial<Revision> = {}): Rev
     outcome: "REVISION_OPEN",
     leftFailing: false,
     expectsExit: false,
+    hadBadResponses: false,
     ...fields,
   };
 }

@@ -72,6 +72,7 @@ export function nextHistory(
       ...current,
       spec: service.spec,
       specVersion: service.specVersion,
+      hadBadResponses: state.hasBadResponses && current.outcome !== "REVISION_COMPLETED",
       leftFailing: isRollback && state.isFailing,
     },
   ];

@@ -3,7 +3,7 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import { desiredReplicas, isReplicated } from "../../../model/service-mode.ts";
 import { currentRevisionOf, revisionHistoryOf } from "../../../model/specs/revisions.ts";
 import type { Slot } from "../slots.ts";
-import { isPaused, isPausedByFailure, isUpdating } from "../update-status.ts";
+import { hasFailedOnResponses, isPaused, isPausedByFailure, isUpdating } from "../update-status.ts";
 import type { SlotHealth } from "./slot-health.ts";
 import { slotHealthOf } from "./slot-health.ts";
 
@@ -19,6 +19,8 @@ export interface RolloutState {
   readonly isServing: boolean;
   /** Whether the service is failing at this moment. This never changes a completed outcome. */
   readonly isFailing: boolean;
+  /** Whether its update has failed because of its responses to requests. */
+  readonly hasBadResponses: boolean;
   /** Whether an update or rollback is about to start, under way or paused, with work left to do. */
   readonly isRollingOut: boolean;
   /** Whether the tasks end with exit code 0 instead of running on; undefined while no task works. */
@@ -32,7 +34,9 @@ export function assessSlots(service: Service, slots: readonly Slot[], nowMs: num
   const health = slots.map(slotHealthOf(service, nowMs));
   const isUnfinished = isUpdating(service) || isPaused(service);
   const hasOldTasks = slots.some(({ outdated }) => outdated);
-  const hasBadResponses = slots.some(({ clean }) => clean.some((task) => task.trafficFailure));
+  const hasBadResponses =
+    hasFailedOnResponses(service) ||
+    slots.some(({ clean }) => clean.some((task) => task.trafficFailure));
   const isServing = anySlotIs(health, "proven");
   // An empty slot is about to get its next task.
   const isMonitored =
@@ -48,6 +52,7 @@ export function assessSlots(service: Service, slots: readonly Slot[], nowMs: num
     scalingOutcome: scalingOutcomeOf(service, health),
     isSettled,
     isServing,
+    hasBadResponses,
     isFailing: hasFailures || Boolean(service.outage) || (isPausedByFailure(service) && !isSettled),
     isRollingOut: isUnfinished ? !isSettled : service.updateStatus === null && hasOldTasks,
     exitsCleanly: isServing ? health.some(({ hasCleanExit }) => hasCleanExit) : undefined,

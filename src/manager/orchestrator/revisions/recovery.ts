@@ -17,7 +17,7 @@ import { earliestOldProofMs } from "./slot-health.ts";
 export function planRecovery(service: Service, slots: readonly Slot[], nowMs: number): Action[] {
   if (!isPausedByFailure(service) || awaitsFallback(service)) return [];
   const { isSettled, isServing, nextProofMs } = assessSlots(service, slots, nowMs);
-  if (isSettled) return [completePausedUpdate(service, nowMs)];
+  if (isSettled && !service.outage) return [completePausedUpdate(service, nowMs)];
   // An update whose old revision serves stays paused: whether to try the new one again is the user's decision.
   const mayBeReplaced = isRollback(service) && !isServing && mayReturnToPrevious(service);
   const isPrevious = createContainerMatcher(service.previousSpec);

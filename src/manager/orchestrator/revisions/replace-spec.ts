@@ -105,7 +105,10 @@ export function withRestoredSpec(
     nextHistory(service, spec, state, { ...write, cause: "CAUSE_ROLLBACK" }),
   );
   if (sameRevision(service.spec, spec)) return withFallback(next, specHistoryOf(service).fallback);
-  const undone = fallbackFor(spec, service.spec, !state.isFailing || state.isServing);
+  // If this rollback replaces an unfinished one, a database must not lose the way back to its newer image.
+  const undone =
+    fallbackFor(spec, service.spec, !state.isFailing || state.isServing) ??
+    fallbackFor(spec, specHistoryOf(service).fallback, false);
   if (revisionHistoryOf(next).previous === currentRevisionOf(service).number)
     return withFallback(next, undone);
   // `previousSpec` is an earlier revision than the one that this rollback undoes.
@@ -133,6 +136,7 @@ export function withRevertedSpec(
     outcome: outcome === "REVISION_COMPLETED" ? outcome : "REVISION_FAILED",
     isServing: false,
     isFailing: true,
+    hasBadResponses: updateStatus.reason?.kind === "bad-answers",
     isRollingOut: true,
     exitsCleanly: undefined,
   };

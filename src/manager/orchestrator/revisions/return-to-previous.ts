@@ -1,6 +1,7 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import { isDatabase } from "../../../model/database.ts";
 import { writesToMounts } from "../../../model/defaults.ts";
+import { withDatabaseImageOf } from "../../../model/specs/database-image.ts";
 import { isRolledOut, revisionHistoryOf } from "../../../model/specs/revisions.ts";
 import { sameRevision } from "../../../model/specs/same-specs.ts";
 
@@ -10,13 +11,19 @@ import { sameRevision } from "../../../model/specs/same-specs.ts";
  * returns only if a rollback has just replaced it.
  */
 export function mayReturnToPrevious(service: Service): boolean {
-  const { revisions, previous } = revisionHistoryOf(service);
+  const { revisions, previous, isRestart } = revisionHistoryOf(service);
   const [replaced, current] = [revisions.at(-2), revisions.at(-1)];
   if (!service.previousSpec || !replaced || previous === current?.number) return false;
   if (isRolledOut(service) || hasHandedOverData(service)) return false;
-  const isUndone =
-    current?.cause !== "CAUSE_UPDATE" && sameRevision(replaced.spec, service.previousSpec);
-  return isUndone || !previousWritesData(service);
+  if (revisions.find(({ number }) => number === previous)?.hadBadResponses) return false;
+  if (!previousWritesData(service)) return true;
+  if (current?.cause === "CAUSE_UPDATE" || !sameRevision(replaced.spec, service.previousSpec))
+    return false;
+  if (current?.cause !== "CAUSE_ABANDONED_ROLLBACK") return true;
+  // The previous spec is the older one here. It has had its tries if it is a database's, or the user has moved on.
+  return (
+    !isRestart && withDatabaseImageOf(service.previousSpec, service.spec) === service.previousSpec
+  );
 }
 
 /** Whether a task of the previous spec would write to data that a later spec may have converted. */

@@ -7,7 +7,7 @@ import { specHistoryOf } from "../../../model/specs/spec-history.ts";
 import { timestampMs } from "../../../model/time.ts";
 import { createContainerMatcher, haveSameSpec } from "../dirty.ts";
 import { fitsNowhere } from "../handover/handover.ts";
-import { hasFailed, isAttempt } from "../restart-policy.ts";
+import { isAttempt } from "../restart-policy.ts";
 import type { Slot } from "../slots.ts";
 import { isOccupied } from "../slots.ts";
 import {
@@ -66,7 +66,7 @@ export function slotHealthOf(service: Service, nowMs: number): (slot: Slot) => S
       state,
       failures: failed.length,
       longestRunMs: longestRunMs(tasks, nowMs),
-      hasCleanExit: hasCompleted && (runTimeMs(last, nowMs) <= monitorMs || !hasFailed(last)),
+      hasCleanExit: hasCompleted,
       provenAtMs,
     };
   };

@@ -21,13 +21,15 @@ import {
   createdAtMs,
   endedByItself,
   hasEnded,
+  hasStarted,
   isOnDownNode,
   type NodeLookup,
   observedAtMs,
+  observedState,
   specVersionOf,
 } from "../task-queries.ts";
 import { activeUpdateConfigOf } from "../update-settings.ts";
-import { isPausedByFailure, startedAtMs } from "../update-status.ts";
+import { hasFailedOnResponses, isPausedByFailure, startedAtMs } from "../update-status.ts";
 import { createPreviousTask } from "./old-tasks.ts";
 import { fallbackOf } from "./stand-in.ts";
 
@@ -43,8 +45,6 @@ export interface Alternation {
   readonly worksOld: boolean;
   /** Whether the previous revision may start after the current one has. */
   readonly mayReturn: boolean;
-  /** If it may not, only this slot risks the current revision until that works. */
-  readonly firstToTry: Slot | undefined;
 }
 
 /** Undefined unless a failure has paused the service. A rollback that is about to be abandoned is left to that. */
@@ -54,12 +54,10 @@ export function alternationOf(
   nowMs: number,
 ): Alternation | undefined {
   if (!isPausedByFailure(service) || awaitsFallback(service)) return undefined;
-  const hasLeftOldSpec = (slot: Slot) => !slot.outdated && fallbackOf(service, slot) === undefined;
   return {
     worksCurrent: earliestProofMs(service, slots, nowMs) <= nowMs,
     worksOld: earliestOldProofMs(service, slots, nowMs) <= nowMs,
     mayReturn: mayReturnToPrevious(service),
-    firstToTry: slots.find(hasLeftOldSpec) ?? slots[0],
   };
 }
 
@@ -103,13 +101,15 @@ function nextTurn(
   service: Service,
   slot: Slot,
   last: Task,
-  { worksCurrent, worksOld, mayReturn, firstToTry }: Alternation,
+  { worksCurrent, worksOld, mayReturn }: Alternation,
   nodes: NodeLookup,
 ): "current" | "previous" | undefined {
   const hasLostTurn = fitsNowhere(last) || isFailedRetry(service, last);
   const mayTryPrevious = mayReturn && mayStartPrevious(service, slot, nodes);
   if (isTaskDirty(service, last, nodes)) {
-    const mayRisk = mayReturn || worksCurrent || slot === firstToTry;
+    // Without a way back, the current revision must not get at data that it has not touched, unless it is known to work.
+    const isSafe = mayReturn || worksCurrent || hasStartedCurrent(service, slot);
+    const mayRisk = isSafe && !hasFailedOnResponses(service);
     if (hasLostTurn && !worksOld && mayRisk && mayStartCurrent(service, slot)) return "current";
     // The ordinary rules restart an old task, unless the current revision has started before it.
     return mayTryPrevious && fallbackOf(service, slot) === undefined ? "previous" : undefined;
@@ -121,6 +121,12 @@ function nextTurn(
   const hasAlternated = previousTasksOf(service, slot.tasks).some((task) => isRetry(service, task));
   const isPreviousDue = hasLostTurn && !worksCurrent && (!worksOld || hasAlternated);
   return isPreviousDue && mayTryPrevious ? "previous" : undefined;
+}
+
+function hasStartedCurrent({ spec }: Service, { tasks }: Slot): boolean {
+  return tasks
+    .filter(createContainerMatcher(spec))
+    .some((task) => hasStarted(task) || observedState(task) === "FAILED");
 }
 
 function mayStartCurrent(service: Service, { tasks }: Slot): boolean {

@@ -1,6 +1,6 @@
 import { keyOf, type Part, type Project, type Settings } from "./project.ts";
 import type { Action } from "./scenario.ts";
-import type { World } from "./world.ts";
+import type { AppRun, World } from "./world.ts";
 
 /** The service at one moment. */
 export interface ServiceState {
@@ -15,6 +15,8 @@ export interface Step {
   readonly action: Action;
   readonly requested: Settings | undefined;
   readonly before: ServiceState;
+  /** How many runs there had been before the step. */
+  readonly runCount: number;
 }
 
 interface Version {
@@ -80,6 +82,7 @@ export class Oracle {
     return (
       this.#checkWhole() ??
       this.#checkData() ??
+      this.#checkUntouched(step) ??
       this.#checkHealed(now) ??
       this.#checkResumed(step, now)
     );
@@ -147,10 +150,25 @@ export class Oracle {
     return stray && `a revision that nobody chose starts on the data: ${keyOf(stray.settings)}`;
   }
 
+  #checkUntouched({ action, before, runCount }: Step): string | undefined {
+    const isCommand = !["outage", "recovery", "new password", "images arrive"].includes(
+      action.kind,
+    );
+    if (!this.#project.hasVolume || isCommand || !before.isPaused || before.isRollback)
+      return undefined;
+    const { runs } = this.#world;
+    const first = runs
+      .slice(runCount)
+      .find(({ settings }) => !hasRun(runs.slice(0, runCount), settings));
+    return first && `a paused update gets at the data by itself: ${keyOf(first.settings)}`;
+  }
+
   // Swarm restarts every failed task with the service's spec, whatever the state of its update.
   #checkHealed({ settings, replicas, isPaused }: ServiceState): string | undefined {
     const count = this.#world.serving(replicas).length;
-    if (this.#world.canRun(this.#swarmSpec) && count < replicas)
+    const protectsData =
+      this.#project.hasVolume && isPaused && !hasRun(this.#world.runs, this.#swarmSpec);
+    if (this.#world.canRun(this.#swarmSpec) && count < replicas && !protectsData)
       return `a service stays down where Swarm would heal it: ${count} of ${replicas}`;
     const old = this.#versions.findLast((version) => this.#mayBeTarget(version));
     const hasOtherOld = old?.hasWorked && keyOf(old.settings) !== keyOf(settings);
@@ -183,4 +201,10 @@ function checkKept({ action, before }: Step, after: ServiceState): string | unde
   return keepsSpec && keyOf(after.settings) !== keyOf(before.settings)
     ? `a command that changes no revision is rolled back: ${action.kind}`
     : undefined;
+}
+
+function hasRun(runs: readonly AppRun[], settings: Settings): boolean {
+  return runs.some(
+    (run) => keyOf(run.settings, changedInPlace) === keyOf(settings, changedInPlace),
+  );
 }

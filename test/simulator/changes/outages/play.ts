@@ -79,9 +79,9 @@ export class OutagePlay {
   }
 
   async #take(action: Action): Promise<string | undefined> {
-    const before = this.#state();
+    const [before, runCount] = [this.#state(), this.#world.runs.length];
     const { line, requested } = this.#prepare(action, before);
-    const step: Step = { action, requested, before };
+    const step: Step = { action, requested, before, runCount };
     if (line !== undefined) {
       let written: ServiceState | undefined;
       const unsubscribe = this.#ground.leader.store.subscribe(() => {
@@ -127,6 +127,9 @@ export class OutagePlay {
       }
       case "redeploy":
         return { line: this.#deployLine(before.replicas), requested: this.#file };
+      case "images arrive":
+        this.#world.missing.clear();
+        return {};
       default:
         this.#changeDependency(action.kind);
         return {};
@@ -134,7 +137,7 @@ export class OutagePlay {
   }
 
   #change(
-    { part, isBroken }: Extract<Action, { kind: "change" }>,
+    { part, isBroken, isMissing }: Extract<Action, { kind: "change" }>,
     before: ServiceState,
     detach: string,
   ) {
@@ -142,6 +145,7 @@ export class OutagePlay {
     const value = isFollowing ? this.#newestPassword : this.#newValue();
     if (part === "password") this.#newestPassword = value;
     if (isBroken) this.#world.broken.add(value);
+    if (isMissing) this.#world.missing.add(value);
     this.#file = { ...before.settings, [part]: value };
     const line =
       this.#outage.project.tool === "service"

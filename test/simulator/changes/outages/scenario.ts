@@ -4,13 +4,18 @@ import { seededRandom } from "../../../support/seeded-random.ts";
 import { type Part, type Project, parts } from "./project.ts";
 
 export type Action =
-  /** Gives a part of the spec a new value. A broken value makes the program crash. */
-  | { readonly kind: "change"; readonly part: Part; readonly isBroken?: true }
+  /** Gives a part of the spec a new value. A broken value makes the program crash, and a missing image is rejected. */
+  | {
+      readonly kind: "change";
+      readonly part: Part;
+      readonly isBroken?: true;
+      readonly isMissing?: true;
+    }
   | { readonly kind: "scale"; readonly replicas: number }
   /** A rollback to the revision that is so many before the current one. */
   | { readonly kind: "restore"; readonly back: number }
   /** "outage" and "recovery" are those of the dependency, which takes the newest password with "new password". */
-  | { readonly kind: "outage" | "recovery" | "new password" }
+  | { readonly kind: "outage" | "recovery" | "new password" | "images arrive" }
   | { readonly kind: "restart" | "unchanged write" | "resume" | "undo" | "redeploy" };
 
 /** An incident of one service whose dependency fails, or accepts the password of only one version. */
@@ -71,6 +76,12 @@ function drawEpisode(random: Random): Action[] {
       ...meanwhile(),
       { kind: "recovery" },
       ...some(reaction),
+    ],
+    () => [
+      { kind: "change", part: "image", isMissing: true, ...pick({}, { isBroken: true }) },
+      { kind: "images arrive" },
+      { kind: "outage" },
+      { kind: "recovery" },
     ],
     () => [follows, password, ...some(reaction)],
     () => [password, ...some(reaction), follows],

@@ -16,6 +16,8 @@ export class World implements Runtime {
   readonly runs: AppRun[] = [];
   /** The values of "image" and "mode" with which the program crashes. */
   readonly broken = new Set<number>();
+  /** The images that no node can fetch yet. */
+  readonly missing = new Set<number>();
   dependency = { isUp: true, password: 1 };
   readonly #project: Project;
 
@@ -24,7 +26,7 @@ export class World implements Runtime {
   }
 
   canRun({ image, mode, password }: Settings): boolean {
-    const isBroken = this.broken.has(image) || this.broken.has(mode);
+    const isBroken = this.missing.has(image) || this.broken.has(image) || this.broken.has(mode);
     return !isBroken && this.dependency.isUp && password === this.dependency.password;
   }
 
@@ -38,8 +40,8 @@ export class World implements Runtime {
     return lastRuns.slice(Math.max(0, lastRuns.length - replicas)).filter(({ works }) => works);
   }
 
-  rejects(): boolean {
-    return false;
+  rejects({ spec }: Task): boolean {
+    return this.missing.has(settingsOf({ task: spec, endpoint: null, annotations: null }).image);
   }
 
   start({ spec, endpoint, serviceAnnotations, slot }: Task): AppRun {

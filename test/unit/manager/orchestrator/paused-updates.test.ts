@@ -153,6 +153,10 @@ const bothDown = [old(1, ended("SHUTDOWN", 58, 1)), next(1, ended("FAILED", 62, 
 const oldRetry = (slot: number, endSeconds = 82) =>
   old(slot, { id: `retry${slot}` }, born(80), ended("FAILED", endSeconds, 81));
 const rejected = next(1, ended("REJECTED"));
+const pausedForResponses = {
+  ...fromFirst,
+  ...updateWith({ state: "UPDATE_PAUSED", reason: { kind: "bad-answers" } }),
+};
 const pausedRollback = {
   ...fromFirst,
   ...updateWith({ state: "ROLLBACK_PAUSED", reason: { kind: "task-failed" } }),
@@ -242,6 +246,22 @@ table("the next task of a slot after a failure", nextActions, {
     },
     "create v1 in 2 RUNNING",
   ],
+  "stays old with data that the new one has never touched": [
+    { tasks: [rejected, oldRetry(1)], service: { ...inPause, previousSpec: withData } },
+    "create v1 in 1 RUNNING",
+  ],
+  "has the new one with data on which it has started": [
+    {
+      tasks: [next(1, ended("FAILED")), old(1, ended("FAILED", 70, 1)), oldRetry(1)],
+      spec: startFirst,
+      service: { ...inPause, previousSpec: withData },
+    },
+    "create v2 in 1 READY",
+  ],
+  "stays old if the new one has answered with errors": [
+    { tasks: [next(1), oldRetry(2)], service: pausedForResponses },
+    "create v1 in 2 RUNNING",
+  ],
   "stays new after a failed restart": [
     { tasks: bothDown, service: { ...inPause, specHistory: { outcome: "SPEC_STABLE" } } },
     "create v2 in 1 READY",
@@ -281,6 +301,7 @@ table("a pause after a failure", nextActions, {
     { tasks: [next(1, { trafficFailure: { reason: "500" } })] },
     "",
   ],
+  "stays if such a task was restarted": [{ tasks: [next(1)], service: pausedForResponses }, ""],
   "is retried if it is a requested rollback": [
     { tasks: recovered, service: causedBy("CAUSE_ROLLBACK") },
     "retryRollback",

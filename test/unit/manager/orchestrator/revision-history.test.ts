@@ -10,6 +10,7 @@ import {
   withScaledSpec,
   withUpdatedSpec,
 } from "../../../../src/manager/orchestrator/revisions/replace-spec.ts";
+import { mayReturnToPrevious } from "../../../../src/manager/orchestrator/revisions/return-to-previous.ts";
 import { failUpdate } from "../../../../src/manager/orchestrator/update-status.ts";
 import {
   currentRevisionOf,
@@ -56,6 +57,7 @@ function stateOf(service: Service, isDown: boolean) {
     scalingOutcome: isFailing && isScalingOpen(service) ? "REVISION_FAILED" : undefined,
     isServing: isServing || image === "bad-answers",
     isFailing,
+    hasBadResponses: image === "bad-answers",
     isRollingOut: hasTasks && outcome !== "REVISION_COMPLETED",
     exitsCleanly: false,
   } as const;
@@ -186,6 +188,15 @@ table("the revisions", (steps: Step[]) => historyText(afterSteps(steps)), {
   ],
   "ignore the pinning of a tag": [["v1", "v1:latest@sha256:1"], "1 v1:latest@sha256:1 completed"],
 });
+
+table(
+  "a paused rollback returns to the revision that it undoes",
+  (steps: Step[]) => mayReturnToPrevious(afterSteps([...steps, "outage", "rollback"])),
+  {
+    "if that has crashed": [["v1", "bad"], true],
+    "but not if it has answered with errors": [["v1", "bad-answers"], false],
+  },
+);
 
 describe("a long history", () => {
   it("retains ten revisions, the target among them", () => {
