@@ -113,11 +113,12 @@ function scalingOf(service: Service, spec: ServiceSpec, state: ReplacedState): S
   };
 }
 
-// The rollback of a release names only a spec.
+// Only `service rollback` names a number. Otherwise several revisions may have the spec, and a completed one is meant.
 function findRestored(revisions: readonly Revision[], spec: ServiceSpec, number = 0) {
-  return revisions.findLast((revision) =>
+  const matches = revisions.filter((revision) =>
     number > 0 ? revision.number === number : sameRevision(revision.spec, spec),
   );
+  return matches.findLast(({ outcome }) => outcome === "REVISION_COMPLETED") ?? matches.at(-1);
 }
 
 /** Whether the service has tasks, and they are the same under `spec`. */

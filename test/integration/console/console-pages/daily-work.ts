@@ -167,7 +167,11 @@ export function dailyWork(current: () => Visit): void {
       writeFileSync(password, "password");
       await skep(first, "secret", "create", "restic", password);
       await skep(first, "swarm", "repository", "set", folder, "--password-secret=restic");
-      await page.getByRole("link", { name: "store_data" }).click();
+      // The problem about the missing repository may still be shown, and links to the volume too.
+      await page
+        .getByRole("table", { name: "Volumes" })
+        .getByRole("link", { name: "store_data" })
+        .click();
       await see("The volume has no backups yet.");
       await press("Back up now");
       await confirm();
