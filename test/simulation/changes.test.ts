@@ -36,6 +36,7 @@ describe("the commands of a team in the simulator", function () {
         ...[
           "outage",
           "new password",
+          "old password",
           "periodic",
           "change port",
           "restart",

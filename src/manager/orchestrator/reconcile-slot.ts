@@ -5,6 +5,7 @@ import type { Action } from "./actions.ts";
 import { keepsLastTask } from "./handover/drain-handover.ts";
 import { replicatedRules } from "./modes/replicated.ts";
 import type { DecisionContext } from "./new-task.ts";
+import { isRollbackPending } from "./revisions/return-to-previous.ts";
 import { isOccupied, numberedSlot, slotsOf } from "./slots.ts";
 import { superviseSlot } from "./supervise-slot.ts";
 import type { NodeLookup } from "./task-queries.ts";
@@ -24,6 +25,7 @@ export function isDecidedBySlot(service: Service): boolean {
     !isUpdating(service) &&
     // After a failure, what a slot tries next depends on what works in the others.
     !isPausedByFailure(service) &&
+    !isRollbackPending(service) &&
     !keepsLastTask(service)
   );
 }

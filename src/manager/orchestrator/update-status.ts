@@ -24,6 +24,7 @@ import { specVersionOf } from "./task-queries.ts";
 //   ROLLBACK_STARTED -> ROLLBACK_COMPLETED | ROLLBACK_PAUSED
 //   UPDATE_PAUSED -> UPDATE_COMPLETED, ROLLBACK_PAUSED -> ROLLBACK_COMPLETED   all slots have recovered with the spec
 //   ROLLBACK_PAUSED -> ROLLBACK_STARTED            the rollback is abandoned or retried
+//   ROLLBACK_COMPLETED -> ROLLBACK_PAUSED          the rollback was abandoned, and now no task works
 
 /** A new task that has failed, or has exited on its own within the monitor period. */
 export interface UpdateFailure {

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { stackLabel } from "../../api/syntax/stack-label.ts";
+import { imageLabel, stackLabel } from "../../api/syntax/stack-label.ts";
 import { backupLabels } from "../../api/syntax/volume-labels.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
@@ -63,7 +63,10 @@ export function sameRevision(a: ServiceSpec | null, b: ServiceSpec | null): bool
     container: { ...a.task.container, registryAuth, ...(isOnlyPinned && { image }) },
     placement: { ...placement, platforms: task.placement?.platforms ?? [] },
   };
-  return sameServiceSpec({ ...a, task: aligned, replicated: b.replicated ?? null }, b);
+  return sameServiceSpec(
+    withoutImageLabel({ ...a, task: aligned, replicated: b.replicated ?? null }),
+    withoutImageLabel(b),
+  );
 }
 
 /** Whether both specs have the same reservations, placement and restart policy. */
@@ -102,6 +105,13 @@ export function withSettingsOf(spec: TaskSpec, from: TaskSpec | null): TaskSpec 
       reservations: { generic: [], pids: 0, ...reservations, nanoCpus, memoryBytes },
     },
   };
+}
+
+// A stack deploy repeats the image in a label, which `service update --image` leaves as it is.
+function withoutImageLabel(spec: ServiceSpec): ServiceSpec {
+  if (!spec.annotations) return spec;
+  const { [imageLabel]: _image, ...labels } = spec.annotations.labels;
+  return { ...spec, annotations: { ...spec.annotations, labels } };
 }
 
 function equalityBy<T>(normalize: (spec: T) => string): (a: T, b: T) => boolean {

@@ -94,6 +94,17 @@ describe("the revisions of a service, with Skep's and Docker's CLI", function ()
       await user.serves("2", 2);
     }));
 
+  it("completes an abandoned rollback when the dependency goes back too", () =>
+    withBothClients("back", async (user) => {
+      await create(user);
+      await rotate(user);
+      await user.run("rollback -q NAME", [1]);
+      await hasHistory(user, "4 completed, 3 failed, 2 completed, 1 completed");
+      user.accept("one");
+      await user.reaches("rollback_completed");
+      await user.serves("1", 1);
+    }));
+
   it("rolls back past a scaling from 0 whose tasks crash", () =>
     withBothClients("zero", async (user) => {
       await create(user);

@@ -6,12 +6,12 @@ import { awaitsFallback } from "../../../model/specs/spec-history.ts";
 import { toTimestamp } from "../../../model/time.ts";
 import type { Action } from "../actions.ts";
 import { createContainerMatcher } from "../dirty.ts";
-import type { Slot } from "../slots.ts";
-import { specVersionOf } from "../task-queries.ts";
+import { isRunning, type Slot } from "../slots.ts";
+import { endedByItself, specVersionOf } from "../task-queries.ts";
 import { completePausedUpdate, isPausedByFailure, isRollback } from "../update-status.ts";
 import { assessSlots } from "./outcome.ts";
-import { mayReturnToPrevious } from "./return-to-previous.ts";
-import { earliestOldProofMs } from "./slot-health.ts";
+import { isRollbackPending, mayReturnToPrevious } from "./return-to-previous.ts";
+import { earliestOldProofMs, slotHealthOf } from "./slot-health.ts";
 
 /** Ends a pause after a failure, once the tasks show which of its two revisions can run. */
 export function planRecovery(service: Service, slots: readonly Slot[], nowMs: number): Action[] {
@@ -26,6 +26,31 @@ export function planRecovery(service: Service, slots: readonly Slot[], nowMs: nu
   if (previousProofMs <= nowMs) return [decideRollback(service, nowMs)];
   const atMs = Math.min(nextProofMs, previousProofMs);
   return Number.isFinite(atMs) ? [{ kind: "wakeAt", atMs }] : [];
+}
+
+/** Pauses an abandoned rollback again once its service is in a crash loop, so that both revisions get their turns. */
+export function planRenewedPause(
+  service: Service,
+  slots: readonly Slot[],
+  nowMs: number,
+): Action[] {
+  if (service.updateStatus?.state !== "ROLLBACK_COMPLETED" || !isRollbackPending(service))
+    return [];
+  if (slots.some(isRunning)) return [];
+  const healthOf = slotHealthOf(service, nowMs);
+  const failing = slots.find(
+    (slot) => healthOf(slot).state === "failing" && healthOf(slot).failures > 1,
+  );
+  const task = failing?.tasks.findLast(endedByItself);
+  if (task === undefined) return [];
+  const status = {
+    ...updateState("ROLLBACK_PAUSED", { kind: "task-failed", taskId: task.id, detail: "" }),
+    startedAt: toTimestamp(nowMs),
+    completedAt: null,
+  };
+  return [
+    { kind: "setUpdateStatus", serviceId: service.id, specVersion: specVersionOf(service), status },
+  ];
 }
 
 /**

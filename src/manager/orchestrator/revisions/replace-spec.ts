@@ -89,6 +89,9 @@ export function withRestoredSpec(
   state: ReplacedState,
   write: Authorship & { readonly restores?: number },
 ): Service {
+  // Choosing the revision that is being rolled out undoes nothing, and only retries its update.
+  if (restored === service.spec && state.isRollingOut && !isRollback(service))
+    return withUpdatedSpec(service, restored, state, write);
   const spec = withAutoscaledReplicas(restored, desiredReplicas(service));
   const updateStatus = {
     ...updateState("ROLLBACK_STARTED", userRequestReason),

@@ -14,7 +14,8 @@ export function mayReturnToPrevious(service: Service): boolean {
   const { revisions, previous, isRestart } = revisionHistoryOf(service);
   const [replaced, current] = [revisions.at(-2), revisions.at(-1)];
   if (!service.previousSpec || !replaced || previous === current?.number) return false;
-  if (isRolledOut(service) || hasHandedOverData(service)) return false;
+  if (hasHandedOverData(service) || (isRolledOut(service) && !isRollbackPending(service)))
+    return false;
   if (revisions.find(({ number }) => number === previous)?.hadBadResponses) return false;
   if (!previousWritesData(service)) return true;
   if (current?.cause === "CAUSE_UPDATE" || !sameRevision(replaced.spec, service.previousSpec))
@@ -23,6 +24,23 @@ export function mayReturnToPrevious(service: Service): boolean {
   // The previous spec is the older one here. It has had its tries if it is a database's, or the user has moved on.
   return (
     !isRestart && withDatabaseImageOf(service.previousSpec, service.spec) === service.previousSpec
+  );
+}
+
+/**
+ * Whether a requested rollback was abandoned, and is tried again if the revision that ran stops working. That is so
+ * until the next write, and only without data.
+ */
+export function isRollbackPending(service: Service): boolean {
+  if (!service.updateStatus?.state.startsWith("ROLLBACK")) return false;
+  const { revisions, isRestart } = revisionHistoryOf(service);
+  const [abandoned, current] = [revisions.at(-2), revisions.at(-1)];
+  return (
+    current?.cause === "CAUSE_ABANDONED_ROLLBACK" &&
+    abandoned?.cause === "CAUSE_ROLLBACK" &&
+    !isRestart &&
+    !previousWritesData(service) &&
+    sameRevision(abandoned.spec, service.previousSpec)
   );
 }
 

@@ -7,6 +7,7 @@ import { createTask, type DecisionContext } from "../new-task.ts";
 import { nodeFaultRetryAtMs } from "../node-faults.ts";
 import { mayRestart } from "../restart-policy.ts";
 import { outcomeAtCompletion } from "../revisions/outcome.ts";
+import { planRenewedPause } from "../revisions/recovery.ts";
 import { isRunning, type Slot } from "../slots.ts";
 import { endedByItself, observedAtMs, specVersionOf } from "../task-queries.ts";
 import type { GateVerdict } from "../update-gate.ts";
@@ -79,7 +80,8 @@ export function planUpdate(
   const skipped = slotsToSkip(service, tracked, toleratedCount);
   const awaited = tracked.filter((item) => !skipped.has(item));
   if (!isActive && !awaited.some(isDue)) {
-    return { actions: replaceLeftoverTasks(service, tracked, mayUpdate, 0, context) };
+    const leftovers = replaceLeftoverTasks(service, tracked, mayUpdate, 0, context);
+    return { actions: [...leftovers, ...planRenewedPause(service, slots, nowMs)] };
   }
 
   const failures = isActive ? failuresOf(service, awaited) : [];

@@ -17,6 +17,8 @@ export interface Step {
   readonly before: ServiceState;
   /** How many runs there had been before the step. */
   readonly runCount: number;
+  /** Whether all replicas were serving before the step. */
+  readonly wasServing: boolean;
 }
 
 interface Version {
@@ -35,6 +37,7 @@ export class Oracle {
   readonly #world: World;
   readonly #versions: Version[];
   #wasScaledLast = false;
+  #isRollbackPending = false;
   /** The spec with which Swarm would restart tasks: the one that the last command has left. */
   #swarmSpec: Settings;
 
@@ -68,7 +71,9 @@ export class Oracle {
     this.#add(written.settings, ["undo", "restore"].includes(step.action.kind) && wasFailing);
     this.#add(after.settings, true);
     if (step.before.replicas !== written.replicas) this.#wasScaledLast = true;
-    this.#swarmSpec = after.settings;
+    // Swarm never abandons a rollback. Skep keeps a requested one in play, unless the service has data.
+    this.#isRollbackPending = step.action.kind === "undo" && !this.#project.hasVolume;
+    this.#swarmSpec = this.#isRollbackPending ? written.settings : after.settings;
     this.#lastCommand.expected.push(written.settings);
     // Repeating an unfinished rollback leaves the revision that it undoes in play.
     const repeatsRollback =
@@ -91,6 +96,7 @@ export class Oracle {
   /** Records whether the present spec works, once the service has come to rest. */
   observe({ settings, replicas }: ServiceState): void {
     this.#add(settings, true);
+    if (!this.#isRollbackPending) this.#swarmSpec = settings;
     const current = this.#versions.at(-1);
     if (!current || current.hasWorked) return;
     const count = this.#servingWith(settings, replicas);
@@ -150,11 +156,22 @@ export class Oracle {
     return stray && `a revision that nobody chose starts on the data: ${keyOf(stray.settings)}`;
   }
 
-  #checkUntouched({ action, before, runCount }: Step): string | undefined {
-    const isCommand = !["outage", "recovery", "new password", "images arrive"].includes(
-      action.kind,
-    );
-    if (!this.#project.hasVolume || isCommand || !before.isPaused || before.isRollback)
+  // A replica that was down anyway may have been given to the new revision by the update itself.
+  #checkUntouched({ action, before, runCount, wasServing }: Step): string | undefined {
+    const isCommand = ![
+      "outage",
+      "recovery",
+      "new password",
+      "old password",
+      "images arrive",
+    ].includes(action.kind);
+    if (
+      !this.#project.hasVolume ||
+      isCommand ||
+      !wasServing ||
+      !before.isPaused ||
+      before.isRollback
+    )
       return undefined;
     const { runs } = this.#world;
     const first = runs

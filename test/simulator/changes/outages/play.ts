@@ -40,6 +40,7 @@ export class OutagePlay {
   #lastValue = 1;
   /** The password that the application or the dependency has got last. */
   #newestPassword = 1;
+  #oldPassword = 1;
 
   constructor(ground: SimGround, outage: Outage) {
     [this.#ground, this.#outage] = [ground, outage];
@@ -80,8 +81,9 @@ export class OutagePlay {
 
   async #take(action: Action): Promise<string | undefined> {
     const [before, runCount] = [this.#state(), this.#world.runs.length];
+    const wasServing = this.#world.serving(before.replicas).length >= before.replicas;
     const { line, requested } = this.#prepare(action, before);
-    const step: Step = { action, requested, before, runCount };
+    const step: Step = { action, requested, before, runCount, wasServing };
     if (line !== undefined) {
       let written: ServiceState | undefined;
       const unsubscribe = this.#ground.leader.store.subscribe(() => {
@@ -154,14 +156,17 @@ export class OutagePlay {
     return { line, requested: this.#file };
   }
 
-  #changeDependency(kind: "outage" | "recovery" | "new password"): void {
+  #changeDependency(kind: "outage" | "recovery" | "new password" | "old password"): void {
     const { isUp, password } = this.#world.dependency;
     if (kind === "new password" && password === this.#newestPassword)
       this.#newestPassword = this.#newValue();
-    this.#world.dependency =
-      kind === "new password"
-        ? { isUp, password: this.#newestPassword }
-        : { isUp: kind === "recovery", password };
+    this.#world.dependency = {
+      outage: { isUp: false, password },
+      recovery: { isUp: true, password },
+      "new password": { isUp, password: this.#newestPassword },
+      "old password": { isUp, password: this.#oldPassword },
+    }[kind];
+    if (this.#world.dependency.password !== password) this.#oldPassword = password;
     const cutOff = this.#world.runs.filter((run) => run.works && !this.#world.canRun(run.settings));
     for (const run of cutOff) run.works = false;
     for (const worker of this.#workers) worker.crash(cutOff);

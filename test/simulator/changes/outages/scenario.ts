@@ -15,7 +15,7 @@ export type Action =
   /** A rollback to the revision that is so many before the current one. */
   | { readonly kind: "restore"; readonly back: number }
   /** "outage" and "recovery" are those of the dependency, which takes the newest password with "new password". */
-  | { readonly kind: "outage" | "recovery" | "new password" | "images arrive" }
+  | { readonly kind: "outage" | "recovery" | "new password" | "old password" | "images arrive" }
   | { readonly kind: "restart" | "unchanged write" | "resume" | "undo" | "redeploy" };
 
 /** An incident of one service whose dependency fails, or accepts the password of only one version. */
@@ -83,6 +83,7 @@ function drawEpisode(random: Random): Action[] {
       { kind: "outage" },
       { kind: "recovery" },
     ],
+    () => [follows, password, { kind: "undo" }, { kind: "old password" }],
     () => [follows, password, ...some(reaction)],
     () => [password, ...some(reaction), follows],
     () => [{ kind: "scale", replicas: 0 }, change(), fromZero, ...some(reaction)],
