@@ -7,6 +7,7 @@ export interface ServiceState {
   readonly settings: Settings;
   readonly replicas: number;
   readonly isPaused: boolean;
+  /** Whether a rollback has made the current revision. A retry shows it as an update. */
   readonly isRollback: boolean;
 }
 

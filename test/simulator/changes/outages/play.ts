@@ -196,7 +196,7 @@ export class OutagePlay {
     return {
       settings: settingsOf(must(spec, "the spec")),
       replicas: spec?.replicated?.replicas ?? 0,
-      isRollback: updateStatus?.state.startsWith("ROLLBACK") === true,
+      isRollback: currentRevisionOf(this.#service()).cause !== "CAUSE_UPDATE",
       isPaused: updateStatus?.state.endsWith("PAUSED") === true,
     };
   }
