@@ -3,7 +3,7 @@ import {
   taskReasonFromTexts,
   updateReasonFromText,
 } from "../syntax/reasons/older-versions/from-texts.ts";
-import type { ServiceJson, UpdateStatusJson } from "./service.ts";
+import type { ServiceJson } from "./service.ts";
 import type { TaskJson } from "./task.ts";
 
 /** Why a task waits or was rejected. Falls back on parsing the status text of dockerd and older daemons. */
@@ -27,16 +27,13 @@ export function updateReason({ UpdateStatus }: ServiceJson): UpdateReasonInfo | 
 }
 
 /** Whether an update or rollback is paused, and can be resumed. An abandoned rollback has the state of a paused one. */
-export function isUpdatePaused({ UpdateStatus, JobStatus }: ServiceJson): boolean {
-  const hasPausedState = UpdateStatus?.State?.endsWith("paused") === true;
+export function isUpdatePaused(service: ServiceJson): boolean {
+  const hasPausedState = service.UpdateStatus?.State?.endsWith("paused") === true;
   // The API reports a permanently failed job as a paused update.
-  return hasPausedState && JobStatus === undefined && !isRollbackAbandoned({ UpdateStatus });
+  return hasPausedState && service.JobStatus === undefined && !isRollbackAbandoned(service);
 }
 
 /** Whether the service has returned to the version that ran, because a rollback could not start its tasks. */
-export function isRollbackAbandoned(service: {
-  UpdateStatus?: UpdateStatusJson | undefined;
-}): boolean {
-  const { CompletedAt, Reason } = service.UpdateStatus ?? {};
-  return CompletedAt !== undefined && Reason?.Kind === "rollback-failed";
+export function isRollbackAbandoned({ UpdateStatus }: ServiceJson): boolean {
+  return UpdateStatus?.CompletedAt !== undefined && UpdateStatus.Reason?.Kind === "rollback-failed";
 }

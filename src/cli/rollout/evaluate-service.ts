@@ -125,9 +125,9 @@ export function newestBySlot(service: ServiceJson, tasks: TaskJson[]): Map<strin
 }
 
 /** Whether no update is in progress. */
-export function isSettled({ UpdateStatus }: ServiceJson): boolean {
-  const hasEnded = [undefined, "completed", "rollback_completed"].includes(UpdateStatus?.State);
-  return hasEnded || isRollbackAbandoned({ UpdateStatus });
+export function isSettled(service: ServiceJson): boolean {
+  const endStates = [undefined, "completed", "rollback_completed"];
+  return endStates.includes(service.UpdateStatus?.State) || isRollbackAbandoned(service);
 }
 
 export function hasEnded({ Status: { State = "new" } }: TaskJson): boolean {

@@ -78,7 +78,7 @@ export function nextHistory(
   ];
   const restored = isRollback ? findRestored(replaced, spec, write.restores) : undefined;
   const stable = replaced.findLast(({ outcome }) => outcome === "REVISION_COMPLETED");
-  const hasProvenTasks = current.outcome === "REVISION_COMPLETED" && keepsTasks(service, spec);
+  const hasProvenTasks = current.outcome === "REVISION_COMPLETED" && replacesNoTask(service, spec);
   const added = newRevision(current.number + 1, {
     createdAt: toTimestamp(nowMs),
     author,
@@ -122,7 +122,7 @@ function findRestored(revisions: readonly Revision[], spec: ServiceSpec, number 
 }
 
 /** Whether the service has tasks, and they are the same under `spec`. */
-function keepsTasks({ spec: before }: Service, spec: ServiceSpec): boolean {
+function replacesNoTask({ spec: before }: Service, spec: ServiceSpec): boolean {
   return (
     before?.replicated?.replicas !== 0 &&
     sameTaskRequirements(before?.task, spec.task) &&

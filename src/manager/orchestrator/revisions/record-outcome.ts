@@ -21,7 +21,7 @@ export function withOutcomes(service: Service, outcomes: Outcomes): Service {
   const [history, current] = [revisionHistoryOf(service), currentRevisionOf(service)];
   const scaling = history.lastScaling;
   const lastScaling = scaling && { ...scaling, outcome: scalingOutcome ?? scaling.outcome };
-  // An update that ends with such exits has merely tolerated them.
+  // Exit code 0 shows that the command is meant to end, unless an update has merely tolerated it as a failure.
   const expectsExit =
     current.expectsExit || (exitsCleanly === true && service.updateStatus === null);
   const next =

@@ -38,9 +38,10 @@ export function planRenewedPause(
     return [];
   if (slots.some(isRunning)) return [];
   const healthOf = slotHealthOf(service, nowMs);
-  const failing = slots.find(
-    (slot) => healthOf(slot).state === "failing" && healthOf(slot).failures > 1,
-  );
+  const failing = slots.find((slot) => {
+    const { state, failures } = healthOf(slot);
+    return state === "failing" && failures > 1;
+  });
   const task = failing?.tasks.findLast(endedByItself);
   if (task === undefined) return [];
   const status = {
@@ -54,8 +55,9 @@ export function planRenewedPause(
 }
 
 /**
- * The revision that a paused rollback undoes was failing and works now, so the cause of the failures may be gone. A
- * rollback that somebody asked for is tried again. One that Skep has started is given up.
+ * Decides a paused rollback once its previous spec works again, which suggests that the cause of the failures is gone. A
+ * requested rollback is retried, and an automatic one is abandoned. If it was abandoned before, the previous spec is its
+ * original target, and is restored.
  */
 function decideRollback(service: Service, nowMs: number): Action {
   const { cause } = currentRevisionOf(service);

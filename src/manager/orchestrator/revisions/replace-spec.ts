@@ -1,3 +1,4 @@
+import type { RevisionCause } from "../../../gen/skep/RevisionCause.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { UpdateStatus } from "../../../gen/skep/UpdateStatus.ts";
@@ -109,13 +110,15 @@ export function withRestoredSpec(
   );
   if (sameRevision(service.spec, spec)) return withFallback(next, specHistoryOf(service).fallback);
   // If this rollback replaces an unfinished one, a database must not lose the way back to its newer image.
-  const undone =
+  const replacedFallback =
     fallbackFor(spec, service.spec, !state.isFailing || state.isServing) ??
     fallbackFor(spec, specHistoryOf(service).fallback, false);
   if (revisionHistoryOf(next).previous === currentRevisionOf(service).number)
-    return withFallback(next, undone);
-  // `previousSpec` is an earlier revision than the one that this rollback undoes.
-  const fallback = previousWritesData(next) ? undone : fallbackFor(spec, next.previousSpec, true);
+    return withFallback(next, replacedFallback);
+  // `previousSpec` is older than the revision that this rollback replaces, so it is a fallback only without data.
+  const fallback = previousWritesData(next)
+    ? replacedFallback
+    : fallbackFor(spec, next.previousSpec, true);
   return {
     ...withFallback(next, fallback),
     updateStatus: { ...updateStatus, rollback: rollbackSettings(service.spec, spec) },
@@ -134,7 +137,7 @@ export function withRevertedSpec(
     : rollbackTargetOf(service);
   if (!restored) return undefined;
   const spec = withAutoscaledReplicas(restored, desiredReplicas(service));
-  const { outcome, cause: replacedCause } = currentRevisionOf(service);
+  const { outcome } = currentRevisionOf(service);
   const state: ReplacedState = {
     outcome: outcome === "REVISION_COMPLETED" ? outcome : "REVISION_FAILED",
     isServing: false,
@@ -143,16 +146,12 @@ export function withRevertedSpec(
     isRollingOut: true,
     exitsCleanly: undefined,
   };
-  // Giving up the return from a rollback completes that rollback after all.
-  const isAbandoned = isRollback(service) && replacedCause !== "CAUSE_ABANDONED_ROLLBACK";
-  const ownCause = isRollback(service) ? "CAUSE_ROLLBACK" : "CAUSE_AUTOMATIC_ROLLBACK";
-  const cause = isAbandoned ? "CAUSE_ABANDONED_ROLLBACK" : ownCause;
   const specHistory = newSpecHistory(nowMs, {
     fallback: isRollback(service) ? null : fallbackFor(spec, service.spec, false),
   });
   return withHistory(
     { ...withSpec(service, spec), specVersion: null, updateStatus, specHistory },
-    nextHistory(service, spec, state, { nowMs, cause }),
+    nextHistory(service, spec, state, { nowMs, cause: causeOfRevert(service) }),
   );
 }
 
@@ -161,6 +160,13 @@ export function withRetriedRollback(service: Service, updateStatus: UpdateStatus
   const retried = withFallback(service, service.previousSpec);
   const specHistory = { ...specHistoryOf(retried), followsFailure: true };
   return { ...retried, specVersion: null, updateStatus, specHistory };
+}
+
+function causeOfRevert(service: Service): RevisionCause {
+  if (!isRollback(service)) return "CAUSE_AUTOMATIC_ROLLBACK";
+  // Reverting an abandoned rollback restores the revision that the rollback had asked for.
+  const wasAbandoned = currentRevisionOf(service).cause === "CAUSE_ABANDONED_ROLLBACK";
+  return wasAbandoned ? "CAUSE_ROLLBACK" : "CAUSE_ABANDONED_ROLLBACK";
 }
 
 // `withHistory` then sets the previous spec to the rollback target, if there is another revision.

@@ -21,7 +21,8 @@ export function mayReturnToPrevious(service: Service): boolean {
   if (current?.cause === "CAUSE_UPDATE" || !sameRevision(replaced.spec, service.previousSpec))
     return false;
   if (current?.cause !== "CAUSE_ABANDONED_ROLLBACK") return true;
-  // The previous spec is the older one here. It has had its tries if it is a database's, or the user has moved on.
+  // After an abandoned rollback, the previous spec is the older one. It is not started again if that would downgrade a
+  // database, or once the user has written the service again.
   return (
     !isRestart && withDatabaseImageOf(service.previousSpec, service.spec) === service.previousSpec
   );

@@ -10,7 +10,7 @@ import { sameRevision } from "../../../model/specs/same-specs.ts";
 import { specHistoryOf } from "../../../model/specs/spec-history.ts";
 
 /** How many revisions a service retains, the current one included. */
-export const revisionsMax = 10;
+const revisionsMax = 10;
 
 /**
  * Stores `history` in the service, chooses the rollback target from it, and sets `previousSpec` accordingly. This is the

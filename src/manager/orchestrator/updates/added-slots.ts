@@ -33,8 +33,9 @@ export function fillSlots(
     const isGlobalSlot = key.nodeId !== "";
     const canUseStableSpec =
       spec !== null && (!isGlobalSlot || constraintsAllow(spec.task, nodes.get(key.nodeId)));
-    if (!canUseStableSpec) return createTask(service, key, "RUNNING", context);
-    return createPreviousTask(service, key, context);
+    return canUseStableSpec
+      ? createPreviousTask(service, key, context)
+      : createTask(service, key, "RUNNING", context);
   });
 }
 
@@ -51,8 +52,7 @@ function stableSpecFor(
 
 /** A spec is proven once its canary phase is over and one of its tasks has run long enough to trust it. */
 function isNewSpecUnproven(service: Service, slots: readonly Slot[], nowMs: number): boolean {
-  const { outcome } = assessSlots(service, slots, nowMs);
-  if (outcome === "REVISION_COMPLETED" || isPaused(service))
-    return outcome !== "REVISION_COMPLETED";
+  if (assessSlots(service, slots, nowMs).outcome === "REVISION_COMPLETED") return false;
+  if (isPaused(service)) return true;
   return canaryPercentOf(service) !== undefined || earliestProofMs(service, slots, nowMs) > nowMs;
 }

@@ -47,7 +47,7 @@ export interface Alternation {
   readonly mayReturn: boolean;
 }
 
-/** Undefined unless a failure has paused the service. A rollback that is about to be abandoned is left to that. */
+/** Undefined unless a failure has paused the service, and also while `planFallback` is about to abandon its rollback. */
 export function alternationOf(
   service: Service,
   slots: readonly Slot[],
@@ -61,7 +61,10 @@ export function alternationOf(
   };
 }
 
-/** Plans the slot's next task if it is the other revision's turn. Returns undefined if the ordinary rules apply. */
+/**
+ * Plans the slot's next task if it is the other revision's turn. Returns undefined to leave the slot to `planStandIn`
+ * and the restart policy.
+ */
 export function planTurn(
   service: Service,
   slot: Slot,
@@ -71,6 +74,7 @@ export function planTurn(
 ): Action[] | undefined {
   const last = alternation && newestOf(slot.tasks);
   if (!alternation || !last) return undefined;
+  // An old task that fits on no node never ends, so it loses its turn while it is still live.
   const isStuck = alternation.mayReturn && fitsNowhere(last) && slot.clean.length === 0;
   if (isOccupied(slot) && !isStuck) return undefined;
   const turn = nextTurn(service, slot, last, alternation, nodes);
@@ -78,8 +82,8 @@ export function planTurn(
   const isStopping = (task: Task) => task !== last && !hasEnded(task) && !isOnDownNode(task, nodes);
   if (!isStuck && !hasEnded(last) && !isOnDownNode(last, nodes)) return [];
   if (slot.tasks.some(isStopping)) return [];
-  // A task of the current revision is prepared during the restart delay. If it is not ready by then, the ordinary rules
-  // restart the old task.
+  // A task of the current revision is prepared during the restart delay. If it is not ready by then, `planStandIn`
+  // restarts the old task.
   const waits = isStuck || (turn === "previous" && endedByItself(last));
   const atMs = waits ? observedAtMs(last) + restartPolicyOf(last.spec).delayMs : 0;
   if (atMs > context.nowMs) return [{ kind: "wakeAt", atMs }];
@@ -90,7 +94,7 @@ export function planTurn(
   ];
 }
 
-/** The ended tasks from which `planTurn` tells whose turn it is. They sort before all tasks of the current revision. */
+/** The tasks from which `planTurn` tells whose turn it is. The reaper would prune them first, as their version is older. */
 export function neededForAlternation(service: Service, { tasks }: Slot): Task[] {
   if (!isPausedByFailure(service)) return [];
   const { maxAttempts } = restartPolicyOf(service.previousSpec?.task ?? null);
@@ -107,18 +111,20 @@ function nextTurn(
   const hasLostTurn = fitsNowhere(last) || isFailedRetry(service, last);
   const mayTryPrevious = mayReturn && mayStartPrevious(service, slot, nodes);
   if (isTaskDirty(service, last, nodes)) {
-    // Without a way back, the current revision must not get at data that it has not touched, unless it is known to work.
+    // If the old revision cannot return, start the current one only if it works, or has had this slot's data already.
     const isSafe = mayReturn || worksCurrent || hasStartedCurrent(service, slot);
     const mayRisk = isSafe && !hasFailedOnResponses(service);
     if (hasLostTurn && !worksOld && mayRisk && mayStartCurrent(service, slot)) return "current";
-    // The ordinary rules restart an old task, unless the current revision has started before it.
+    // `planStandIn` restarts an old task, unless the current revision has started before it.
     return mayTryPrevious && fallbackOf(service, slot) === undefined ? "previous" : undefined;
   }
-  // The ordinary rules restart the previous revision too, if the current one has never started.
+  // `planStandIn` restarts the previous revision too, if the current one has never started.
   const restarted = fallbackOf(service, slot);
   if (restarted && previousTasksOf(service, [restarted]).length > 0) return undefined;
   // The slot in which the update has failed keeps trying the current revision while old tasks serve.
-  const hasAlternated = previousTasksOf(service, slot.tasks).some((task) => isRetry(service, task));
+  const hasAlternated = previousTasksOf(service, slot.tasks).some((task) =>
+    wasCreatedInRollout(service, task),
+  );
   const isPreviousDue = hasLostTurn && !worksCurrent && (!worksOld || hasAlternated);
   return isPreviousDue && mayTryPrevious ? "previous" : undefined;
 }
@@ -146,14 +152,14 @@ function mayStartPrevious(service: Service, { key, tasks }: Slot, nodes: NodeLoo
 function isFailedRetry(service: Service, task: Task): boolean {
   const { monitorMs } = activeUpdateConfigOf(service);
   return (
-    isRetry(service, task) &&
+    wasCreatedInRollout(service, task) &&
     isAttempt(task) &&
     hasCrashed(service, task, monitorMs) &&
     runTimeMs(task, 0) < Math.max(monitorMs, provingMaxMs)
   );
 }
 
-function isRetry(service: Service, task: Task): boolean {
+function wasCreatedInRollout(service: Service, task: Task): boolean {
   return createdAtMs(task) >= startedAtMs(service);
 }
 
