@@ -19,6 +19,8 @@ import { heads } from "./stand-ins/git.ts";
 import { startWorker } from "./worker.ts";
 
 const timeMaxMs = 3_600_000;
+/** No scenario has nearly this many replicas. */
+const newTasksPerSecondMax = 100;
 
 interface Playable {
   /** Without it, there is one worker on which every task starts. */
@@ -71,6 +73,9 @@ export class SimGround implements Ground {
   async run(play: Playable): Promise<string | undefined> {
     const { leadership, errors } = this.leader;
     let outcome: { failure: string | undefined } | undefined;
+    this.#onTaskLoop(() => {
+      outcome ??= { failure: "tasks are created in a loop" };
+    });
     leadership.start();
     void leadership.started().then(async () => {
       await (play.startWorkers?.() ?? startWorker(this.leader, this.clock));
@@ -84,6 +89,15 @@ export class SimGround implements Ground {
     }
     void leadership.stop();
     return outcome ? (outcome.failure ?? errors[0]) : "a command never ends";
+  }
+
+  #onTaskLoop(report: () => void): void {
+    let [sinceMs, count] = [0, 0];
+    this.leader.store.subscribe((events) => {
+      if (this.clock.now() - sinceMs > 1_000) [sinceMs, count] = [this.clock.now(), 0];
+      count += events.filter(({ kind, table }) => kind === "create" && table === "task").length;
+      if (count > newTasksPerSecondMax) report();
+    });
   }
 
   folderOf(user: User): string {

@@ -7,6 +7,7 @@ import { isRolledOut, revisionHistoryOf } from "../../../model/specs/revisions.t
 import {
   sameContainer,
   sameEndpoint,
+  sameRuntimeSpec,
   sameTaskRequirements,
 } from "../../../model/specs/same-specs.ts";
 import { timestampMs } from "../../../model/time.ts";
@@ -89,6 +90,8 @@ export function planStandIn(
   const isNextPreparing = next !== undefined && !fitsNowhere(next);
   // The old task was stopped on purpose, and the update is proceeding normally.
   if (isNextPreparing && !isOldLost) return undefined;
+  // A stand-in with the successor's container would be prepared no sooner, and would take the successor's place.
+  if (isNextPreparing && needsSamePreparation(old, next)) return undefined;
   // A successor that is already allowed to run would overlap with the stand-in, violating stop-first.
   if (next?.desiredState === "RUNNING" && !isStartFirst(service)) return undefined;
   const isOldStillStopping = !hasEnded(old) && !isOnDownNode(old, nodes);
@@ -146,6 +149,10 @@ function wasReplacedWhileStopped(
 ): boolean {
   if (!startedAt || !specHistory || updateStatus) return false;
   return Math.max(timestampMs(specHistory.since), createdAtMs(old)) < timestampMs(startedAt);
+}
+
+function needsSamePreparation({ spec: a }: Task, { spec: b }: Task): boolean {
+  return sameRuntimeSpec(a, b) && a?.container?.registryAuth === b?.container?.registryAuth;
 }
 
 // A task that ends quickly is never seen running.

@@ -13,6 +13,7 @@ import {
   ended,
   held,
   inWords,
+  newSpec,
   next,
   nodeFault,
   noRestart,
@@ -107,6 +108,7 @@ table("a successor that needs what the old task holds", supervise, {
   ],
 });
 
+const withLongerDelay = { ...newSpec, restart: { delay: { seconds: 7 } } };
 const failed = [stopped, next(1, ended("REJECTED"))];
 
 table("the next task of a slot", supervise, {
@@ -118,6 +120,14 @@ table("the next task of a slot", supervise, {
     "SHUTDOWN twin, RUNNING new1",
   ],
   "has the old spec if the new one was rejected": [{ tasks: failed }, "create v1 in 1 RUNNING"],
+  "has the old spec if that crashed while the new one is being prepared": [
+    { tasks: [old(1, ended("FAILED", 70, 1)), preparing] },
+    "create v1 in 1 RUNNING",
+  ],
+  "is the one being prepared if only its restart policy is new": [
+    { tasks: [old(1, ended("FAILED", 70, 1), { spec: withLongerDelay }), preparing] },
+    "",
+  ],
   "is not created on a paused node": [{ tasks: failed, isBlocked: true }, ""],
   "is created a restart delay after a rejection": [
     { tasks: [next(1, ended("REJECTED", 99))] },
