@@ -13,7 +13,7 @@ import {
 import { timestampMs } from "../../../model/time.ts";
 import type { Action } from "../actions.ts";
 import { haveSameSpec } from "../dirty.ts";
-import { fitsNowhere, isPrepared } from "../handover/handover.ts";
+import { fitsNowhere, isPrepared, keepsOldTaskRunning } from "../handover/handover.ts";
 import type { DecisionContext } from "../new-task.ts";
 import { mayRestart } from "../restart-policy.ts";
 import type { Slot } from "../slots.ts";
@@ -90,8 +90,7 @@ export function planStandIn(
   const isNextPreparing = next !== undefined && !fitsNowhere(next);
   // The old task was stopped on purpose, and the update is proceeding normally.
   if (isNextPreparing && !isOldLost) return undefined;
-  // A stand-in with the successor's container would be prepared no sooner, and would take the successor's place.
-  if (isNextPreparing && needsSamePreparation(old, next)) return undefined;
+  if (next !== undefined && !canRunBeside(service, old, next)) return undefined;
   // A successor that is already allowed to run would overlap with the stand-in, violating stop-first.
   if (next?.desiredState === "RUNNING" && !isStartFirst(service)) return undefined;
   const isOldStillStopping = !hasEnded(old) && !isOnDownNode(old, nodes);
@@ -151,8 +150,16 @@ function wasReplacedWhileStopped(
   return Math.max(timestampMs(specHistory.since), createdAtMs(old)) < timestampMs(startedAt);
 }
 
-function needsSamePreparation({ spec: a }: Task, { spec: b }: Task): boolean {
-  return sameRuntimeSpec(a, b) && a?.container?.registryAuth === b?.container?.registryAuth;
+/**
+ * Whether `superviseSlot` would keep both a new copy of `old` and the successor. If it stopped one of them, the next
+ * pass would create another copy, without end.
+ */
+function canRunBeside(service: Service, old: Task, next: Task): boolean {
+  const isSameLogin = old.spec?.container?.registryAuth === next.spec?.container?.registryAuth;
+  // Once it has a node, such a copy may count as a second successor. It would be prepared no sooner, either.
+  if (!fitsNowhere(next) && isSameLogin && sameRuntimeSpec(old.spec, next.spec)) return false;
+  const copy: Task = { ...old, desiredState: "RUNNING", nodeId: "", status: null };
+  return keepsOldTaskRunning(copy, next, isStartFirst(service));
 }
 
 // A task that ends quickly is never seen running.

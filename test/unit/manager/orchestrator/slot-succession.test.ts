@@ -128,6 +128,13 @@ table("the next task of a slot", supervise, {
     { tasks: [old(1, ended("FAILED", 70, 1), { spec: withLongerDelay }), preparing] },
     "",
   ],
+  "is the one being prepared if a rollback has made it current again": [
+    {
+      tasks: [preparing, old(1, ended("FAILED", 70, 1), undone)],
+      service: { specVersion: { index: 4 } },
+    },
+    "",
+  ],
   "is not created on a paused node": [{ tasks: failed, isBlocked: true }, ""],
   "is created a restart delay after a rejection": [
     { tasks: [next(1, ended("REJECTED", 99))] },
