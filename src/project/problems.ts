@@ -1,3 +1,4 @@
+import type { ServiceSpecJson } from "../api/wire/service.ts";
 import { failedPrecondition } from "../base/errors.ts";
 
 /** A position in a compose file. Lines and columns start at 1. */
@@ -12,6 +13,18 @@ export interface Problem {
   readonly location: SourceLocation;
   readonly message: string;
   readonly kind?: "missing-file";
+}
+
+/**
+ * An invalid entry that is left out of the model, although it protects something, such as the login of a route. A deploy
+ * refuses it. It is not an ordinary error, because the files that earlier releases recorded must remain readable.
+ */
+export interface DroppedEntry extends Problem {
+  /** Set if the entry is only worth a warning when this service's running spec, or its absence, passes the test. */
+  readonly harmlessFor?: {
+    readonly service: string;
+    readonly test: (running: ServiceSpecJson | undefined) => boolean;
+  };
 }
 
 /** A variable in an env file that older Skep clients parse differently from Docker Compose. */
@@ -35,6 +48,7 @@ export interface ParserDifference {
 export class Problems {
   readonly #errors: Problem[] = [];
   #warnings: Problem[] = [];
+  readonly #dropped: DroppedEntry[] = [];
 
   /** Reported later as errors or warnings, after comparing them with the values in the running services. */
   parserDifferences: ParserDifference[] = [];
@@ -65,6 +79,18 @@ export class Problems {
     this.#warnings.push({ location, message });
   }
 
+  drop(entry: DroppedEntry): void {
+    this.#dropped.push(entry);
+  }
+
+  /**
+   * Turns the dropped entries into errors, for files that the user can edit. Those that depend on the running services
+   * are left to `checkDroppedEntries`.
+   */
+  refuseDropped(): void {
+    this.#errors.push(...this.#dropped.filter(({ harmlessFor }) => harmlessFor === undefined));
+  }
+
   /** Drops the warnings at the given locations, and any warning whose message repeats an earlier one. */
   dropWarningsAt(locations: ReadonlySet<SourceLocation>): void {
     this.parserDifferences = this.parserDifferences.filter(
@@ -81,6 +107,10 @@ export class Problems {
 
   get warnings(): readonly Problem[] {
     return sortAndDeduplicate(this.#warnings);
+  }
+
+  get dropped(): readonly DroppedEntry[] {
+    return this.#dropped;
   }
 
   /**

@@ -40,6 +40,7 @@ describe("files that released versions have deployed", () => {
       const sources = [{ file: "f", text: `services: { a: { image: i, ${keys} } }` }];
       const nothing = () => undefined;
       const { problems } = readStack(sources, "/p", nothing, { readBytes: nothing }, "up");
+      problems.refuseDropped();
       assert.match(problems.errors.map(({ message }) => message).join(), want);
     });
   }

@@ -49,6 +49,7 @@ export function readDraft(
   checkFileSize(bytes.length, draftFileName);
   const sources = [{ file: draftFileName, text: decodeText(bytes, draftFileName) }];
   const { model, problems } = readStack(sources, virtualFolder, () => undefined, filesOf(draft));
+  problems.refuseDropped();
   const errors = problems.errors.map(problemJson);
   return { model, errors, warnings: problems.warnings.map(problemJson) };
 }

@@ -11,6 +11,7 @@ import {
   type ResolveImage,
 } from "../../project/plan/resolve-images.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
+import { checkDroppedEntries } from "../../project/specs/dropped-entries.ts";
 import { patchedSpecs } from "../../project/variables/recorded/patch-spec.ts";
 import { withFailedJobs } from "../rollout/jobs.ts";
 import type { Session } from "../session.ts";
@@ -21,7 +22,10 @@ import { withholdPrivileges } from "./withhold.ts";
 
 /** The baseline against which a change of variables is planned. */
 export interface VariableChangeBaseline {
-  /** The same compose files rendered with other values. Only differences from these are applied to the services. */
+  /**
+   * The same compose files rendered with other values, first with the deployed ones. Only differences from these are
+   * applied to the services.
+   */
   readonly models: readonly StackModel[];
   /** The names of the changed variables. */
   readonly changedNames: readonly string[];
@@ -29,7 +33,10 @@ export interface VariableChangeBaseline {
   readonly services: readonly ServiceJson[];
 }
 
-/** Reads the state of the cluster and plans the deployment of the model. Rejects when an external object is missing. */
+/**
+ * Reads the state of the cluster and plans the deployment of the model. Rejects when an external object is missing, or
+ * the model lacks a protective entry of its files.
+ */
 export async function makePlan(
   session: Session,
   stack: string,
@@ -43,6 +50,8 @@ export async function makePlan(
     ...(baseline && { services: baseline.services }),
   };
   const baselineModels = baseline?.models ?? [];
+  const running = state.services.map(({ Spec }) => Spec);
+  const droppedWarnings = checkDroppedEntries(stack, model, running, baselineModels[0]);
   // Ignore external objects that the baseline lacks too, since they may have been replaced manually.
   const alreadyMissing = baselineModels.flatMap((stackModel) =>
     missingExternals(stackModel, state),
@@ -83,7 +92,7 @@ export async function makePlan(
     const text = `network ${steps.toEncrypt[0]} exists without encryption, and the daemon at ${session.client.host} cannot change that: upgrade the swarm first`;
     await requireFeature(session.client, "private-traffic", text);
   }
-  const warnings = [...steps.warnings, ...privilegeWarnings];
+  const warnings = [...steps.warnings, ...privilegeWarnings, ...droppedWarnings];
   const plan = { ...steps, ...images, warnings };
   const mountsMissingVolume = plan.services
     .flatMap(({ spec }) => spec.TaskTemplate.ContainerSpec?.Mounts ?? [])

@@ -111,6 +111,7 @@ export async function loadProject(
   );
   const { model, problems, setting, inputs, replaced } = reading;
   checkNothingHidden(project.sources, context.deployedSpecs);
+  problems.refuseDropped();
   problems.check();
   const notes = upNotes(model, reading.context, flags);
   const variableNotes = checkoutNotes(checkout, reading);

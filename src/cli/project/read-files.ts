@@ -63,6 +63,7 @@ export function readModel(
   purpose: Purpose,
 ): { model: StackModel; warnings: string[] } {
   const { model, problems } = parseFiles(files, purpose);
+  problems.refuseDropped();
   problems.check();
   return { model, warnings: problems.warnings.map(problemLine) };
 }

@@ -29,12 +29,15 @@ export function interpolate(
       continue;
     }
     // A shared key may hold another tool's syntax, which must not fail `skep stack deploy`.
-    const discardsProblems = sharedKeys.includes(key) && !problems.isComposeMode;
-    const childProblems = discardsProblems ? new Problems() : problems;
+    const discardsErrors = sharedKeys.includes(key) && !problems.isComposeMode;
+    const childProblems = discardsErrors ? new Problems() : problems;
     // A user-chosen name, such as a service called "labels", is not a section.
     const isSectionWithUserKeys = !hasUserKeys && sectionsWithUserKeys.includes(key);
     const childHasUserKeys = problems.isComposeMode && isSectionWithUserKeys;
     const value = interpolateValue(entry.value, variables, childProblems, childHasUserKeys);
+    // An unset variable may have held the options of a route.
+    if (discardsErrors)
+      for (const { location, message } of childProblems.warnings) problems.warn(location, message);
     entries.set(key, { ...entry, value });
   }
   return { ...tree, entries };

@@ -93,10 +93,16 @@ function mergeLists(base: ListTree, later: ListTree, path: string): ListTree {
     const key = identity(item);
     if (key !== undefined && !indexByKey.has(key)) indexByKey.set(key, index);
   }
+  const laterItems = new Set<Tree | undefined>(later.items);
   for (const item of later.items) {
     const key = identity(item);
     const existingIndex = key === undefined ? undefined : indexByKey.get(key);
-    const index = existingIndex ?? items.length;
+    const existing = existingIndex === undefined ? undefined : items[existingIndex];
+    // Two different routes of one name in one file must both stay, so that the deploy is refused. Otherwise the second
+    // would silently remove the options of the first.
+    const isConflict =
+      identity === routeIdentity && laterItems.has(existing) && textOf(existing) !== textOf(item);
+    const index = (isConflict ? undefined : existingIndex) ?? items.length;
     items[index] = item;
     if (key !== undefined) indexByKey.set(key, index);
   }

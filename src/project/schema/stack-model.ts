@@ -1,3 +1,4 @@
+import type { DroppedEntry } from "../problems.ts";
 import type { ConfigFields } from "./decode-objects.ts";
 import type { BuildFields, ServiceFields } from "./decode-service.ts";
 import type { Dependency } from "./dependencies.ts";
@@ -55,6 +56,8 @@ export interface StackModel
   readonly up?: UpInfo;
   /** Set if mounts of project paths, such as ./data, are to be converted to uploads and volumes. */
   readonly paths?: ProjectPaths;
+  /** The protective entries of the files that are invalid, and so missing from this model. */
+  readonly dropped?: readonly DroppedEntry[];
   readonly services: readonly StackService[];
   readonly secrets: Readonly<Record<string, StackFile>>;
   readonly configs: Readonly<Record<string, StackFile>>;

@@ -9,6 +9,7 @@ import { objectName } from "../names.ts";
 import { Problems } from "../problems.ts";
 import { checkObjects } from "../schema/check-objects.ts";
 import { checkProject, type Purpose } from "../schema/check-project.ts";
+import { checkRoutes } from "../schema/check-routes.ts";
 import type { BuildFields } from "../schema/decode-service.ts";
 import { dependenciesOf, inDeployOrder } from "../schema/dependencies.ts";
 import { decodeProject, locationOf, type Project, type ProjectService } from "../schema/project.ts";
@@ -38,8 +39,8 @@ export interface StackFiles extends Pick<Files, "envFiles"> {
 type EnvUse = "variables" | "env_file";
 
 /**
- * Reads compose files into the model of a stack. Check the returned `problems` before you use the model. Relative paths
- * start at `folder`.
+ * Reads compose files into the model of a stack. Check the returned `problems` before you use the model, and call their
+ * `refuseDropped` first unless a release has recorded the files. Relative paths start at `folder`.
  */
 export function readStack(
   sources: readonly ComposeSource[],
@@ -85,6 +86,7 @@ function readOnce(
       : { project: decodeProject(tree, problems, purpose === "build"), up: undefined };
   if (problems.errors.length === 0) checkProject(project, problems, tree.location, purpose);
   checkObjects(project, tree, problems);
+  for (const service of project.services) checkRoutes(service, problems);
   const { version, name, backup, onUndo } = project;
   const model: StackModel = {
     ...defined({ version, name, backup, onUndo }),
@@ -98,6 +100,8 @@ function readOnce(
     volumes: withExternalNames(project.volumes),
     secrets: reader.contents("secret", withExternalNames(project.secrets), project, context),
     configs: reader.contents("config", withExternalNames(project.configs), project, context),
+    // This comes last, because reading the services can drop entries too.
+    ...(problems.dropped.length > 0 && { dropped: problems.dropped }),
   };
   const harmful = reportParserDifferences(model, context, problems);
   return { model: up ? finishUpModel(model, context) : model, problems, variables, harmful };

@@ -26,6 +26,7 @@ export function read(texts: string | readonly string[], world: World = {}): Read
   const { model, problems } = readStack(sources, "/p", (name) => environment[name], {
     readBytes: (path) => (Object.hasOwn(files, path) ? Buffer.from(files[path] ?? "") : undefined),
   });
+  problems.refuseDropped();
   return {
     model,
     errors: problems.errors.map(problemLine),

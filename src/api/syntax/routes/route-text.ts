@@ -18,6 +18,12 @@ const shownMax = 120;
 /** The units of the option `rate`, in seconds. */
 export const ratePeriods: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
 
+/** The names of the options that `parseRoute` accepts. */
+export const routeOptionNames: readonly string[] = [
+  ...["sticky", "protocol", "http", "http2", "strip", "compress", "hsts", "redirect"],
+  ...["allow", "deny", "login", "rate", "slow", "errors", "error-page"],
+];
+
 /** A parsed route. The proto message `Route` documents the fields. */
 export interface RouteSpec {
   host: string;

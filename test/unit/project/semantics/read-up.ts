@@ -27,6 +27,7 @@ export function readUp([services, given, sections = ""]: Project) {
     "up",
     context,
   );
+  problems.refuseDropped();
   return {
     model,
     context,
