@@ -8,6 +8,8 @@ const { include, exclude } = JSON.parse(readFileSync("tsconfig.json", "utf8"));
 
 export async function compileChanged() {
   if (newest(["package.json", ...filesIn("proto")]) > changedAt("src/gen/version.ts")) npmRun("generate");
+  else if (newest(filesIn("src")) > changedAt("src/gen/messages.ts"))
+    execFileSync(process.execPath, ["scripts/generate-messages.mjs"], { stdio: "inherit" });
   const outputs = include.flatMap((folder) => filesIn(join("dist", folder))).filter((path) => path.endsWith(".js"));
   for (const path of outputs) if (!existsSync(path.replace(/^dist\/(.*)js$/, "$1ts"))) rmSync(path);
   const entryPoints = include

@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import type { Masks } from "../api/syntax/variables/mask.ts";
 import { errorMessage } from "../base/errors.ts";
 import type { ApiClient } from "../client/connection/client.ts";
 import { ApiError } from "../client/routes/api-error.ts";
@@ -28,6 +29,10 @@ export interface Session {
   readonly setUnfinished?: (note: string | undefined) => void;
   /** Redacts these values from all further output and from the command's error message. */
   readonly hide?: (values: readonly string[]) => void;
+  /** The masks for those values. `print` and `warn` apply `message`, so pass a program's output through `data`. */
+  readonly masks?: Masks;
+  /** Like `print`, for a document whose fields the caller has masked. */
+  readonly printMasked?: (text: string) => void;
   now(): number;
 }
 

@@ -22,7 +22,7 @@ const belowWorker = [
  */
 const mayImport: Readonly<Record<string, readonly string[]>> = {
   base: ["gen/version.ts"],
-  api: ["base"],
+  api: ["base", "gen/messages.ts"],
   model: ["base", "api/syntax", "gen"],
   rpc: ["base", "model", "gen"],
   raft: ["base"],

@@ -192,7 +192,10 @@ async function buildOne(
   const output = new OutputLines(
     flags.quiet
       ? undefined
-      : (line) => session.print(`${[...new Set(planned.images)].join(", ")} | ${line}`),
+      : (line) => {
+          const text = `${[...new Set(planned.images)].join(", ")} | ${line}`;
+          session.print(session.masks?.data(text) ?? text);
+        },
   );
   const send = async (request: BuildCall) => {
     const result = await sendBuild(session, request, (text) => output.add(text)).catch(

@@ -1,4 +1,5 @@
 import { hiddenValue, mayBePassword } from "../../api/syntax/diff-values.ts";
+import { maskJson, masksOf } from "../../api/syntax/variables/mask.ts";
 import type { DryRunServiceJson } from "../../api/wire/dry-run.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import type { ObjectChange } from "../../project/plan/object-changes.ts";
@@ -40,17 +41,19 @@ export function diffSession(session: Session, flags: DiffFlags): DiffSession {
       session.warn(text);
     },
     printJson(changes, Placement) {
+      const { data, message } = session.masks ?? masksOf([]);
       const Changes = changes.map(({ kind, name, action, fields }) => ({
         Kind: kind,
-        Name: name,
+        Name: data(name),
         Action: action,
         Fields: fields.map(({ field, before, after }) => ({
-          Field: field,
-          Before: shownValue(field, before, flags),
-          After: shownValue(field, after, flags),
+          Field: message(field),
+          Before: maskJson(shownValue(field, before, flags), data),
+          After: maskJson(shownValue(field, after, flags), data),
         })),
       }));
-      session.print(JSON.stringify({ Changes, Placement, Notes, Warnings }));
+      const messages = maskJson({ Placement, Notes, Warnings }, message);
+      (session.printMasked ?? session.print)(JSON.stringify({ Changes, ...messages }));
     },
   };
 }

@@ -1,4 +1,4 @@
-import { type Mask, maskOf } from "../../api/syntax/variables/mask.ts";
+import { type Mask, masksOf } from "../../api/syntax/variables/mask.ts";
 import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
@@ -42,8 +42,8 @@ export async function loadDisplayConfig(
   const chosen = chooseServices({ stack, services: [], releases: [] }, model, named, {
     withDependencies: flags.deps ?? true,
   });
-  const mask = maskOf(values.Hidden);
-  return { model: chosen.model, warnings: warnings.map(mask), mask };
+  const masks = masksOf(values.Hidden);
+  return { model: chosen.model, warnings: warnings.map(masks.message), mask: masks.data };
 }
 
 /** Whether stored variables could affect the project: it uses variables or env files, or fails to load without them. */

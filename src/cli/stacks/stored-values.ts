@@ -1,4 +1,4 @@
-import { type Mask, maskOf } from "../../api/syntax/variables/mask.ts";
+import { type Mask, masksOf } from "../../api/syntax/variables/mask.ts";
 import type { StackValuesJson } from "../../api/wire/variables.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { storedNames } from "../../project/variables/stored-files.ts";
@@ -24,9 +24,9 @@ export function readValuesIfAllowed(
   return readValues(session, stack).catch(ignoring(400, 403, 404));
 }
 
-/** Returns a function that redacts the stack's stored values in a text. */
+/** Returns a function that redacts the stack's stored values in a message or diff. */
 export async function readMask(session: Pick<Session, "client">, stack: string): Promise<Mask> {
-  return maskOf((await readValuesIfAllowed(session, stack))?.Hidden ?? []);
+  return masksOf((await readValuesIfAllowed(session, stack))?.Hidden ?? []).message;
 }
 
 /** Redacts a stack's stored values from the session's further output. Resolves with whether the stack has any. */

@@ -7,7 +7,7 @@ import type { Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import { actionOf, type Subject, subjectOf } from "./audit-texts.ts";
 import type { Caller } from "./caller.ts";
-import { loadLogMask } from "./hide-values.ts";
+import { loadLogMasks } from "./hide-values.ts";
 import { Refusal } from "./refusal.ts";
 import { levelOf } from "./route-levels.ts";
 
@@ -71,12 +71,12 @@ async function maskEntry(entry: AuditEntry, context: RestContext): Promise<Audit
   // Matches the values of the query parameter `t`, which are the tags of a build.
   const tags = /(?<=[?&]t=)[^&]*/g;
   if (!image && !reason && action.search(tags) < 0) return entry;
-  const mask = await loadLogMask(context);
+  const masks = await loadLogMasks(context);
   return {
     ...entry,
-    action: action.replace(tags, mask),
-    ...(image && { image: mask(image) }),
-    ...(reason && { reason: mask(reason) }),
+    action: action.replace(tags, masks.data),
+    ...(image && { image: masks.data(image) }),
+    ...(reason && { reason: masks.message(reason) }),
   };
 }
 

@@ -1,7 +1,7 @@
 import { hiddenValue } from "../../api/syntax/diff-values.ts";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { covers } from "../../api/syntax/users/rights.ts";
-import { type Mask, maskOf } from "../../api/syntax/variables/mask.ts";
+import { type Masks, masksOf } from "../../api/syntax/variables/mask.ts";
 import { withDeadline } from "../../base/async/deadline.ts";
 import { field } from "../../base/json-field.ts";
 import type { HiddenValues } from "../../gen/skep/HiddenValues.ts";
@@ -64,14 +64,14 @@ export async function redactStoredValues(
   return { ...reply, chunks: chunks(reply.chunks) };
 }
 
-/** Returns a function that masks the stored variables of all stacks, for a manager's logs. Never rejects. */
-export async function loadLogMask({ backend, clock }: RestContext): Promise<Mask> {
-  if (!backend.node.swarmState().manager) return maskOf([]);
+/** Returns the masks for the stored variables of all stacks, for a manager's logs. Never rejects. */
+export async function loadLogMasks({ backend, clock }: RestContext): Promise<Masks> {
+  if (!backend.node.swarmState().manager) return masksOf([]);
   const lookup = backend.cluster.listHiddenValues({});
   const hidden = await withDeadline(clock, lookupMaxMs, "finding the stored values", lookup).catch(
     () => undefined,
   );
-  return maskOf(hidden?.stacks.flatMap(({ values }) => values) ?? []);
+  return masksOf(hidden?.stacks.flatMap(({ values }) => values) ?? []);
 }
 
 /**
@@ -106,16 +106,19 @@ export function redactJson(
 }
 
 function createRedactor({ names, values }: HiddenValues): Redactor {
-  let cachedMask: Mask | undefined;
-  const mask: Mask = (text) => {
-    cachedMask ??= maskOf(values);
-    return cachedMask(text);
+  let cached: Masks | undefined;
+  const mask = (text: string, kind: keyof Masks = "data") => {
+    cached ??= masksOf(values);
+    return cached[kind](text);
   };
   return (text, path) => {
     if (path.at(-1) === "Env" && names.includes(text.replace(/=.*/s, "")))
       return withoutValue(text);
-    if (path.at(-1) !== "Data")
-      return path.some((key) => freeTextKeys.has(key)) ? mask(text) : text;
+    if (path.at(-1) !== "Data") {
+      const key = path.find((candidate) => freeTextKeys.has(candidate));
+      if (key === undefined) return text;
+      return mask(text, key === "Error" || key === "Note" ? "message" : "data");
+    }
     // "Data" is the content of a config, in base64.
     const content = Buffer.from(text, "base64").toString();
     return mask(content) === content ? text : Buffer.from(mask(content)).toString("base64");

@@ -1,4 +1,4 @@
-import { maskOf } from "../../api/syntax/variables/mask.ts";
+import { masksOf } from "../../api/syntax/variables/mask.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 
@@ -10,7 +10,7 @@ import { stackOfSpec } from "../../model/releases.ts";
 export function redactTaskError({ spec, serviceAnnotations }: Task, message: string): string {
   if (!spec?.container || stackOfSpec({ annotations: serviceAnnotations }) === "") return message;
   const { image, command, args, user, dir, hostname, env, mounts } = spec.container;
-  const redact = maskOf([
+  const masks = masksOf([
     ...[image, ...image.split(/[:@/]/), ...command, ...args, ...user.split(":"), dir, hostname],
     ...env.map((text) => text.replace(/^[^=]*=?/, "")),
     ...mounts.flatMap(({ source, volume }) => [
@@ -19,5 +19,5 @@ export function redactTaskError({ spec, serviceAnnotations }: Task, message: str
     ]),
     ...Object.values(spec.logDriver?.options ?? {}),
   ]);
-  return redact(message);
+  return masks.message(message);
 }

@@ -1,4 +1,4 @@
-import type { Mask } from "../../../api/syntax/variables/mask.ts";
+import type { Masks } from "../../../api/syntax/variables/mask.ts";
 import { failedPrecondition } from "../../../base/errors.ts";
 import { newId } from "../../../base/ids.ts";
 import { lastOfEach } from "../../../base/lists.ts";
@@ -19,7 +19,7 @@ import { acceptRelease } from "../releases/accept.ts";
 import { markReleaseFailed } from "../releases/apply-move.ts";
 import { progressOf } from "../releases/progress.ts";
 import { findRelease } from "../releases/retention.ts";
-import { maskedRelease, stackMask } from "../stacks/variables/hidden.ts";
+import { maskedRelease, stackMasks } from "../stacks/variables/hidden.ts";
 import type { PlatformControlDeps } from "./deps.ts";
 import { releaseWrites } from "./release-writes.ts";
 
@@ -79,11 +79,11 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
     async listReleases({ stack, number, isBrief }) {
       await readBarrier();
       const view = store.view();
-      const masks = new Map<string, Mask>();
+      const masksByStack = new Map<string, Masks>();
       const redact = (release: Release) => {
-        const mask = masks.get(release.stack) ?? stackMask(view, release.stack);
-        masks.set(release.stack, mask);
-        return maskedRelease(isBrief || stack === "" ? withoutContent(release) : release, mask);
+        const masks = masksByStack.get(release.stack) ?? stackMasks(view, release.stack);
+        masksByStack.set(release.stack, masks);
+        return maskedRelease(isBrief || stack === "" ? withoutContent(release) : release, masks);
       };
       if (stack === "") {
         const all = [...view.all("release")].sort(

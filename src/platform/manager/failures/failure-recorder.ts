@@ -17,7 +17,7 @@ import {
   killsToStore,
   unrecordedKills,
 } from "../monitoring/metrics/current-kills.ts";
-import { stackMask } from "../stacks/variables/hidden.ts";
+import { stackMasks } from "../stacks/variables/hidden.ts";
 import { failureOf, isNewFailureCause, killRecordOf, withFailure } from "./failure-records.ts";
 import { readLastLines } from "./last-lines.ts";
 
@@ -200,7 +200,7 @@ export class FailureRecorder {
       for (const { id, killed, failures } of results) {
         const service = tx.get("service", id);
         if (service === undefined || service.pendingDelete) continue;
-        const mask = stackMask(tx, stackOfSpec(service.spec));
+        const mask = stackMasks(tx, stackOfSpec(service.spec)).data;
         const records = failures
           .map((failure) => ({ ...failure, logLines: failure.logLines.map(mask) }))
           .reduce(withFailure, service.failures?.records ?? []);

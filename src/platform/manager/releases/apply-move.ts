@@ -17,7 +17,7 @@ import { yieldPaths } from "../data/handover/take-over.ts";
 import { deployTargetSpecs, undoTargetSpecs } from "../data/handover/target-specs.ts";
 import { checkChangedDrivers } from "../data/volumes/changed-drivers.ts";
 import { makeCurrent } from "../stacks/file-versions/versions.ts";
-import { stackMask } from "../stacks/variables/hidden.ts";
+import { stackMasks } from "../stacks/variables/hidden.ts";
 import { storeChangedVariables } from "../stacks/variables/release-inputs.ts";
 import { releaseAuthorship } from "./authorship.ts";
 import { withDamageLeft } from "./damage.ts";
@@ -148,7 +148,7 @@ function beginStep(
     });
   } catch (error) {
     if (!isClusterError(error)) throw error;
-    const redact = stackMask(tx, release.stack);
+    const redact = stackMasks(tx, release.stack).message;
     const message = `service ${step.name} was refused: ${redact(error.message)}`;
     return markReleaseFailed(release, { message, taskId: "" }, context.nowMs);
   }

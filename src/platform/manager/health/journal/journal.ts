@@ -23,7 +23,7 @@ import type { StoreEvent } from "../../../../store/objects.ts";
 import { type HistoryTables, tables as limits } from "../../monitoring/history/store/tables.ts";
 import { findTarget, hostOf } from "./about.ts";
 import { entriesFromState, journalEntriesOf } from "./entries-of.ts";
-import { masksOf, redactEntry, redactEvent } from "./redact.ts";
+import { masksByStack, redactEntry, redactEvent } from "./redact.ts";
 import { entryIdOf, entryOf, entryRow, eventOf, eventRow, mayMatch } from "./rows.ts";
 import { Selection } from "./selection.ts";
 import { type TieredRow, TieredTable } from "./tiered-table.ts";
@@ -122,10 +122,10 @@ export class Journal implements JournalApi {
     }
     const { found, hasEarlier } = selection.result();
     // Redact again, because a variable may have been stored after the entry that quotes its value.
-    const maskOf = masksOf(this.#deps.store.view());
+    const masksOf = masksByStack(this.#deps.store.view());
     const redacted = found.map((series) => ({
       ...series,
-      first: redactEntry(series.first, maskOf(series.first.stack)),
+      first: redactEntry(series.first, masksOf(series.first.stack)),
     }));
     return { found: redacted, hasEarlier };
   }
@@ -202,8 +202,8 @@ export class Journal implements JournalApi {
       hasId: (rowId) => missing.has(entryIdOf(rowId)),
     }))
       missing.delete(entryIdOf(id));
-    const maskOf = masksOf(this.#deps.store.view());
-    for (const entry of missing.values()) this.#addEntry(entry, maskOf);
+    const masksOf = masksByStack(this.#deps.store.view());
+    for (const entry of missing.values()) this.#addEntry(entry, masksOf);
     for (const message of failures) {
       const key = eventKey(message, view.index);
       if (missing.has(key)) this.#addEvent(message, key);
@@ -211,15 +211,14 @@ export class Journal implements JournalApi {
     this.#flush();
   }
 
-  #addEntry(entry: Entry, maskOf = masksOf(this.#deps.store.view())): void {
-    this.#add("entries", entryRow(redactEntry(entry, maskOf(entry.stack))));
+  #addEntry(entry: Entry, masksOf = masksByStack(this.#deps.store.view())): void {
+    this.#add("entries", entryRow(redactEntry(entry, masksOf(entry.stack))));
   }
 
   #addEvent(message: WatchMessage, key: string): void {
     const view = this.#deps.store.view();
-    const maskOfStack = masksOf(view);
-    const mask = maskOfStack(stackOfSpec(view.get("service", message.id)?.spec));
-    this.#add("events", eventRow(redactEvent(message, mask), key));
+    const masks = masksByStack(view)(stackOfSpec(view.get("service", message.id)?.spec));
+    this.#add("events", eventRow(redactEvent(message, masks), key));
   }
 
   #add(list: "entries" | "events", item: TieredRow): void {

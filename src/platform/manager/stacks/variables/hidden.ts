@@ -1,4 +1,4 @@
-import { type Mask, maskOf } from "../../../../api/syntax/variables/mask.ts";
+import { type Masks, masksOf } from "../../../../api/syntax/variables/mask.ts";
 import type { HiddenValues } from "../../../../gen/skep/HiddenValues.ts";
 import type { Release } from "../../../../gen/skep/Release.ts";
 import type { ReleaseInputs } from "../../../../gen/skep/ReleaseInputs.ts";
@@ -47,8 +47,8 @@ export function listHidden(view: StoreView): { stacks: HiddenValues[] } {
   return { stacks: stacks.filter(({ names }) => names.length > 0) };
 }
 
-export function stackMask(view: StoreView, stack: string): Mask {
-  return maskOf(stack === "" ? [] : hiddenOf(view, stack).values);
+export function stackMasks(view: StoreView, stack: string): Masks {
+  return masksOf(stack === "" ? [] : hiddenOf(view, stack).values);
 }
 
 /**
@@ -57,19 +57,22 @@ export function stackMask(view: StoreView, stack: string): Mask {
  */
 export function maskedStatus(view: StoreView, task: Task, status: TaskStatus): TaskStatus {
   if (!status.err) return status;
-  const redact = stackMask(view, stackOfTask(task));
-  return { ...status, err: redact(status.err) };
+  return { ...status, err: stackMasks(view, stackOfTask(task)).message(status.err) };
 }
 
 /** Redacts a release for listing. Of its inputs, only the names of the changed variables remain. */
-export function maskedRelease(release: Release, mask: Mask): Release {
+export function maskedRelease(release: Release, masks: Masks): Release {
   const { origin, failure } = release;
   return {
     ...release,
-    failure: failure && { ...failure, message: mask(failure.message), log: mask(failure.log) },
+    failure: failure && {
+      ...failure,
+      message: masks.message(failure.message),
+      log: masks.data(failure.log),
+    },
     origin: origin && {
       ...origin,
-      compose: mask(origin.compose),
+      compose: masks.data(origin.compose),
       ...(origin.inputs && {
         inputs: {
           ...origin.inputs,

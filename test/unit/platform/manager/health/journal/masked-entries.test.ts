@@ -6,8 +6,9 @@ import {
 import { having, type Parts, partOf, table } from "../../../../../support/tables.ts";
 
 const mask = (text: string) => text.replaceAll("secret", "***");
+const masks = { data: mask, message: mask };
 
-table("a stored entry", (fact: Parts<Entry["fact"]>) => redactEntry(partOf({ fact }), mask).fact, {
+table("a stored entry", (fact: Parts<Entry["fact"]>) => redactEntry(partOf({ fact }), masks).fact, {
   "hides values in free text only": [
     { cause: "bad secret", task: "secret", count: 2 },
     { cause: "bad ***", task: "secret", count: 2 },
@@ -28,7 +29,7 @@ table("a stored entry", (fact: Parts<Entry["fact"]>) => redactEntry(partOf({ fac
 
 table(
   "a stored event",
-  (key: string) => redactEvent(partOf({ attributes: { [key]: "secret" } }), mask).attributes[key],
+  (key: string) => redactEvent(partOf({ attributes: { [key]: "secret" } }), masks).attributes[key],
   {
     "hides a value in its image": ["image.new", "***"],
     "keeps its name": ["name", "secret"],
