@@ -48,7 +48,7 @@ export interface ParserDifference {
 export class Problems {
   readonly #errors: Problem[] = [];
   #warnings: Problem[] = [];
-  readonly #dropped: DroppedEntry[] = [];
+  #dropped: DroppedEntry[] = [];
 
   /** Reported later as errors or warnings, after comparing them with the values in the running services. */
   parserDifferences: ParserDifference[] = [];
@@ -91,11 +91,12 @@ export class Problems {
     this.#errors.push(...this.#dropped.filter(({ harmlessFor }) => harmlessFor === undefined));
   }
 
-  /** Drops the warnings at the given locations, and any warning whose message repeats an earlier one. */
+  /** Removes all but the errors at the given locations, and any warning whose message repeats an earlier one. */
   dropWarningsAt(locations: ReadonlySet<SourceLocation>): void {
     this.parserDifferences = this.parserDifferences.filter(
       ({ location }) => !locations.has(location),
     );
+    this.#dropped = this.#dropped.filter(({ location }) => !locations.has(location));
     const remaining = this.#warnings.filter(({ location }) => !locations.has(location));
     this.#warnings = uniqueBy(remaining, ({ message }) => message);
   }

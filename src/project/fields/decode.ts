@@ -229,7 +229,9 @@ function reportUnsupportedKey(row: Row, entry: Entry, path: string, problems: Pr
 // Users have extensions of their own, so only a difference of one letter counts as a typo.
 function misspelledExtension(key: string, keys: readonly string[]): string | undefined {
   if (!key.startsWith("x-") || key.length > typoKeyLengthMax) return undefined;
-  return keys.find((known) => known.startsWith("x-") && editDistance(known, key) === 1);
+  return keys.find(
+    (known) => known.startsWith("x-") && editDistance(known, key.toLowerCase()) <= 1,
+  );
 }
 
 function similarKey(key: string, keys: readonly string[]): string | undefined {

@@ -1,6 +1,7 @@
 import { homedir } from "node:os";
 import { resolve } from "node:path";
 import type { Problems, SourceLocation } from "../problems.ts";
+import { intendedRestriction } from "../values/protective-options.ts";
 import { seccompFileOf } from "../values/security-options.ts";
 import { parseShortPort } from "./short-ports.ts";
 import { parseShortVolume } from "./short-volumes.ts";
@@ -157,12 +158,15 @@ class LongForms {
     const text = textOf(item);
     let long = item;
     if (text !== undefined) {
-      const warn = (option: string) =>
-        this.#problems.warn(
-          item.location,
-          `"${text}": "${option}" is not a mount option, and is ignored; write options such as ro,z`,
-        );
-      const volume = parseShortVolume(text, this.#problems.isComposeMode ? warn : undefined);
+      const { location } = item;
+      const onUnknown = (option: string) => {
+        const message = `"${text}": "${option}" is not a mount option`;
+        if (intendedRestriction(option) === "ro")
+          this.#problems.drop({ location, message: `${message}; did you mean ro?` });
+        else
+          this.#problems.warn(location, `${message}, and is ignored; write options such as ro,z`);
+      };
+      const volume = parseShortVolume(text, this.#problems.isComposeMode ? onUnknown : undefined);
       if (typeof volume === "string") {
         this.#problems.error(item.location, volume);
         return [];

@@ -20,7 +20,7 @@ import {
 } from "../fields/decode.ts";
 import { lenient } from "../fields/lenient.ts";
 import { size } from "../fields/value-kinds.ts";
-import { textOf } from "../load/tree.ts";
+import { type Tree, textOf } from "../load/tree.ts";
 import type { PrivilegeSettings } from "../values/privilege-settings.ts";
 import { normalizeSecurityOption, securitySyntax } from "../values/security-options.ts";
 
@@ -91,7 +91,7 @@ export const privilegeDecoders = {
   gpus: lenient(gpus),
   pid: lenient(choice("host")),
   privileged: lenient(flag),
-  security_opt: lenient(list(lenient(securityOption))),
+  security_opt: lenient(list(lenient(securityOption, mayConfine)), mayConfine),
   shm_size: lenient(size.decode),
 };
 
@@ -115,6 +115,13 @@ export function settingsOfKeys(
     shm_size,
     security_opt,
   });
+}
+
+// Whether an invalid security option may be meant to confine the task. That excludes an empty one, those that lift a
+// restriction, and those for SELinux and Windows, which Skep does not use.
+function mayConfine(option: Tree): boolean {
+  const harmless = /^$|unconfined$|^(label|credentialspec|unmask|writable-cgroups)\b/;
+  return !harmless.test(textOf(option) ?? "other");
 }
 
 /** Returns the union of the requests. A count selects the node's first GPUs, so counts overlap and do not add up. */

@@ -33,6 +33,7 @@ import { decodersOf } from "../fields/field-keys.ts";
 import { lenient, lenientInStacks } from "../fields/lenient.ts";
 import { containerFields } from "../fields/service-fields.ts";
 import { recursiveWords } from "../values/bind-recursive.ts";
+import { intendedRestriction } from "../values/protective-options.ts";
 import { autoscale } from "./decode-autoscale.ts";
 import { deploy, healthcheck } from "./decode-deploy.ts";
 import { privilegeDecoders } from "./decode-privileges.ts";
@@ -64,6 +65,7 @@ function normalizeAddress(text: string): string {
 const port = record(
   {
     mode: choice("ingress", "host"),
+    // `checkPortAddresses` refuses an invalid address that would open a port.
     host_ip: lenientInStacks(portAddress),
     // Whether tasks see the client's source address.
     source: choice("keep", "hide"),
@@ -85,7 +87,11 @@ const volume = record(
       {
         propagation: choice("shared", "slave", "private", "rshared", "rslave", "rprivate"),
         create_host_path: flag,
-        recursive: lenientInStacks(choice(...recursiveWords)),
+        // Any value but `true` may be meant to hide or protect the submounts.
+        recursive: lenientInStacks(
+          choice(...recursiveWords),
+          (tree) => tree.kind !== "scalar" || tree.text !== "true",
+        ),
       },
       bindKeys,
     ),
@@ -120,10 +126,15 @@ const tmpfs: Decode<string> = decoder(
     const item = readTmpfsItem(mount);
     for (const option of item?.unknown ?? []) {
       const known = `ro, size, mode, and others such as ${tmpfsOptionExamples}`;
-      problems.warn(
-        tree.location,
-        `${path}: the option ${option} is ignored; a tmpfs takes ${known}`,
-      );
+      const intended = intendedRestriction(option);
+      const { location } = tree;
+      if (intended === undefined)
+        problems.warn(location, `${path}: the option ${option} is ignored; a tmpfs takes ${known}`);
+      else
+        problems.drop({
+          location,
+          message: `${path}: ${option} is not an option; did you mean ${intended}?`,
+        });
     }
     if (item !== undefined) return mount;
     problems.error(

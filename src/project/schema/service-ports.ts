@@ -3,7 +3,9 @@ import {
   withLabelledAddresses,
 } from "../../api/syntax/port-addresses/address-label.ts";
 import { type PortUse, PortUses, portName } from "../../api/syntax/port-addresses/port-uses.ts";
+import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { errorMessage } from "../../base/errors.ts";
+import { child, isNull, itemsOf, textOf } from "../load/tree.ts";
 import type { Problems } from "../problems.ts";
 import type { ServiceFields } from "./decode-service.ts";
 import { locationOf, type Project, type ProjectService } from "./project.ts";
@@ -42,6 +44,38 @@ export function checkPublishedPorts({ services }: Project, problems: Problems): 
       );
     }
     for (const use of uses) taken.add(use);
+  }
+}
+
+/**
+ * Reports each invalid `host_ip` that `stack deploy` has skipped, which would publish its port on all addresses. A
+ * service that already publishes the port in that way still deploys, because early versions ignored the key.
+ */
+export function checkPortAddresses(
+  { name, fields, tree }: ProjectService,
+  problems: Problems,
+): void {
+  const written = itemsOf(child(tree, "ports"));
+  // After an error, the decoded ports may not correspond to the written ones.
+  if (problems.isComposeMode || written.length !== fields.ports?.length) return;
+  for (const [index, port] of fields.ports.entries()) {
+    const address = child(written[index], "host_ip");
+    const meansAll = isNull(address) || ["", "*"].includes(textOf(address) ?? "other");
+    if (address === undefined || meansAll || port.host_ip !== undefined) continue;
+    const { published, protocol } = portUse(port);
+    const isOpen = (running: ServiceSpecJson | undefined) =>
+      (running?.EndpointSpec?.Ports ?? []).some(
+        ({ HostIP, TargetPort, PublishedPort = 0, Protocol = "tcp" }) =>
+          !HostIP &&
+          TargetPort === port.target &&
+          PublishedPort === published &&
+          Protocol === protocol,
+      );
+    problems.drop({
+      location: address.location,
+      message: `services.${name}.ports[${index}].host_ip is invalid, so the port would be open on all addresses; give an IP address or a subnet, or remove it`,
+      harmlessFor: { service: name, test: isOpen },
+    });
   }
 }
 

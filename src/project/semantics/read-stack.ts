@@ -12,8 +12,10 @@ import { checkProject, type Purpose } from "../schema/check-project.ts";
 import { checkRoutes } from "../schema/check-routes.ts";
 import type { BuildFields } from "../schema/decode-service.ts";
 import { dependenciesOf, inDeployOrder } from "../schema/dependencies.ts";
+import { warnOfMisplacedKeys } from "../schema/misplaced-keys.ts";
 import { decodeProject, locationOf, type Project, type ProjectService } from "../schema/project.ts";
 import { readProjectPaths } from "../schema/project-paths.ts";
+import { checkPortAddresses } from "../schema/service-ports.ts";
 import type { StackFile, StackModel } from "../schema/stack-model.ts";
 import { seccompFileOf, seccompOption } from "../values/security-options.ts";
 import type { ClientInputs } from "./container.ts";
@@ -86,7 +88,11 @@ function readOnce(
       : { project: decodeProject(tree, problems, purpose === "build"), up: undefined };
   if (problems.errors.length === 0) checkProject(project, problems, tree.location, purpose);
   checkObjects(project, tree, problems);
-  for (const service of project.services) checkRoutes(service, problems);
+  warnOfMisplacedKeys(tree, problems);
+  for (const service of project.services) {
+    checkRoutes(service, problems);
+    checkPortAddresses(service, problems);
+  }
   const { version, name, backup, onUndo } = project;
   const model: StackModel = {
     ...defined({ version, name, backup, onUndo }),
@@ -246,7 +252,6 @@ class ContentReader {
     return undefined;
   }
 
-  // Like any other security option that cannot be used, a missing profile is only a warning.
   #resolveSecurityOption(option: string, service: ProjectService): string[] {
     const path = seccompFileOf(option);
     if (path === undefined) return [option];
@@ -255,8 +260,8 @@ class ContentReader {
       if (content === undefined) throw new Error("there is no such file");
       return [seccompOption(content)];
     } catch (error) {
-      const message = `services.${service.name}.security_opt: ${option} is ignored: ${errorMessage(error)}`;
-      this.#problems.warn(locationOf(service, "security_opt"), message);
+      const message = `services.${service.name}.security_opt: ${option}: ${errorMessage(error)}; correct the profile, or remove the option`;
+      this.#problems.drop({ location: locationOf(service, "security_opt"), message });
       return [];
     }
   }

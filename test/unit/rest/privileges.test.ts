@@ -83,7 +83,6 @@ describe("privileges in compose files", () => {
     "devices: [ttyS0]",
     "gpus: some",
     "security_opt: [label:type:x]",
-    "security_opt: [seccomp=missing.json]",
     reserve("{capabilities: [tpu]}"),
   ];
   for (const key of useless) {

@@ -56,6 +56,7 @@ describe("a draft of the stack editor", () => {
       `env_file: ${join(composeFolder, "web/web.env")}`,
       /^4 .*no file .*Attach files/,
     ],
+    ["a split route", "x-routes: [a.test:80,login=b]", /^4 .*in quotes: "a.test:80,login=b"/],
     ["a missing file", "env_file: ../a.env", /^4 .*no file \.\.\/a\.env;/],
   ] as const;
   for (const [name, fields, want] of refused) {
