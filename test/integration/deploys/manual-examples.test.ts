@@ -80,6 +80,7 @@ describe("the compose files of the manual and the examples", function () {
     const sources = paths.map((file) => ({ file, text: readFileSync(file, "utf8") }));
     const access = { envFiles: [], readBytes: (path: string) => readFileSync(path) };
     const { problems } = readStack(sources, folder, (name) => variables[name], access, "up");
+    problems.refuseDropped();
     const ours = problems.errors.map((problem) => `Skep: ${problemLine(problem)}`);
     return exitCode === 0 ? ours : [`Compose: ${stderr}`, ...ours];
   }
