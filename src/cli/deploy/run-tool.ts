@@ -84,6 +84,7 @@ export async function withToolService<T>(
     });
     return await run(service);
   } finally {
+    // The leader removes these objects if this process cannot. Older leaders do not.
     const files = (["secrets", "configs"] as const).flatMap((kind) =>
       plan[kind].map(({ request }) => [kind, request.Name] as const),
     );

@@ -33,6 +33,7 @@ import { startFailureLogs } from "./releases/failure-logs.ts";
 import { releaseReconciler } from "./releases/release-reconciler.ts";
 import { RouteAssignments } from "./routes/route-assignments.ts";
 import { stackRemovalReconciler } from "./stacks/expiry/removal-reconciler.ts";
+import { TemporaryObjects } from "./stacks/expiry/temporary-objects.ts";
 import { versionCollector } from "./stacks/file-versions/collector.ts";
 import { maskedStatus } from "./stacks/variables/hidden.ts";
 import { outageReconciler } from "./traffic/outage-reconciler.ts";
@@ -122,6 +123,7 @@ export function platformLeader(deps: PlatformLeaderDeps) {
     new ReconcileLoop(volumeReconciler, deps),
     new ReconcileLoop(backupReconciler, deps),
     new ReconcileLoop(stackRemovalReconciler(removals), deps),
+    new ReconcileLoop(new TemporaryObjects(removals, clock), deps),
     new ReconcileLoop(verifyReconciler, deps),
     new ReconcileLoop(versionCollector, { ...deps, debounceMs: 500 }),
     new ReconcileLoop(new CertificateReconciler(), hostClockDeps),

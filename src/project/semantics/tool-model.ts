@@ -1,6 +1,7 @@
 import { composeServiceLabel } from "../../api/syntax/compose-labels.ts";
 import { dnsSafeKey } from "../../api/syntax/dns-safe-key.ts";
 import { filesTargetOf } from "../../api/syntax/project-files/marks.ts";
+import { temporaryLabel } from "../../api/syntax/temporary-label.ts";
 import { objectName, serviceNameOf } from "../names.ts";
 import type { StackFile, StackModel, StackService } from "../schema/stack-model.ts";
 
@@ -9,7 +10,8 @@ export type PresentFiles = Readonly<Record<"secrets" | "configs", readonly strin
 
 /**
  * Builds a stack with a zero-replica copy of the service `tool`, from which `service run` can start a one-off task.
- * Existing objects are not affected: the names of the copy and its new secrets and configs end in `suffix`.
+ * Existing objects are not affected: the names of the copy and its new secrets and configs end in `suffix`, and
+ * they are labelled as temporary.
  */
 export function toolModel(
   stack: string,
@@ -27,6 +29,7 @@ export function toolModel(
     ...fields
   } = tool.fields;
   const { resources = {}, placement = {} } = deploy;
+  const temporary = { [temporaryLabel]: suffix };
   // Drop aliases, which would divert connections from a service with the same alias.
   const networks = Object.fromEntries(
     Object.entries(fields.networks ?? {}).map(([key, options]) => [
@@ -44,7 +47,8 @@ export function toolModel(
         const holdsProjectFiles = filesTargetOf(target)?.use.startsWith("files");
         const reusesDeployed = present[kind].includes(name) && !holdsProjectFiles;
         if (file.external || reusesDeployed) return [source, { name, external: true }];
-        return [source, { ...file, name: serviceNameOf(stack, `${index}-${suffix}`) }];
+        const labels = { ...file.labels, ...temporary };
+        return [source, { ...file, labels, name: serviceNameOf(stack, `${index}-${suffix}`) }];
       }),
     );
   const service = {
@@ -54,7 +58,7 @@ export function toolModel(
       ...fields,
       labels: { [composeServiceLabel]: tool.name, ...fields.labels },
       networks,
-      deploy: { resources, placement, replicas: 0 },
+      deploy: { resources, placement, replicas: 0, labels: temporary },
     },
   };
   return {

@@ -7,7 +7,10 @@ import { toolModel } from "../../../../src/project/semantics/tool-model.ts";
 import { having, partOf, refused, table } from "../../../support/tables.ts";
 import { deployed, readUp } from "./read-up.ts";
 
-const [shared, copied] = [{ name: "s_key", external: true }, { name: "s_0-run" }];
+const [shared, copied] = [
+  { name: "s_key", external: true },
+  { name: "s_0-run", labels: { "io.skep.temporary": "run" } },
+];
 
 table(
   "a secret of a one-off task",

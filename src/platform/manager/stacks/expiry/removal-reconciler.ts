@@ -121,8 +121,8 @@ function cleanUpSites(tx: Transaction, { id: stack, hosts, meta, lifetimeMs }: S
   tx.update("cluster", { ...cluster, maintenance: { sites } });
 }
 
-// Skips objects that are still in use or already gone. Removing a secret also removes its earlier versions.
-function unlessInUse(removal: Change): Change {
+/** Skips objects that are still in use or already gone. Removing a secret also removes its earlier versions. */
+export function unlessInUse(removal: Change): Change {
   return (tx) => {
     try {
       removal(tx);

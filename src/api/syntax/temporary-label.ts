@@ -1,0 +1,5 @@
+/**
+ * Marks the service, secrets and configs that a client creates for one `service run`. They share the label's value.
+ * The prefix is not "skep.", because older managers let only administrators set an unknown label of that kind.
+ */
+export const temporaryLabel = "io.skep.temporary";
