@@ -15,7 +15,7 @@ services:
     profiles: [tools]
     secrets: [key]
     configs: [ini]
-    volumes: ["data:/data"]
+    volumes: ["data:/data", "./wait:/wait:ro"]
 secrets: { key: { file: key } }
 configs: { ini: { content: "a=b" } }
 volumes: { data: {} }
@@ -57,7 +57,7 @@ describe("the temporary objects of `service run --build`", function () {
     cluster = await TestCluster.create({ managers: 1, images: [{}], build });
     shop = new DeployProject(cluster.first, "shop", {
       "compose.yaml": compose,
-      Dockerfile: "FROM skep-test\nCOPY wait /wait",
+      Dockerfile: "FROM skep-test",
       wait: "echo row >> /data/rows; echo started; read line",
       key: "key",
     });
@@ -77,9 +77,9 @@ describe("the temporary objects of `service run --build`", function () {
   it("go if the client is killed, while those of a connected client and the data stay", async () => {
     const connected = await startRun();
     const names = await temporaryNames();
-    assert.equal(names.length, 3);
+    assert.equal(names.length, 4);
     (await startRun()).kill("SIGKILL");
-    await untilCount(3);
+    await untilCount(4);
     assert.deepEqual(await temporaryNames(), names);
     connected.stdin?.end("\n");
     assert.deepEqual(await once(connected, "exit"), [0, null]);
@@ -93,7 +93,7 @@ describe("the temporary objects of `service run --build`", function () {
     await cluster.first.stop("SIGKILL");
     await exited;
     await cluster.first.start();
-    await untilCount(3);
+    await untilCount(4);
     await untilCount(0);
   });
 });
