@@ -8,6 +8,7 @@ import { needsInPlaceUpdate } from "./dirty.ts";
 import {
   isPrepared,
   keepsOldTaskRunning,
+  mustBecomeStopFirst,
   planPreflight,
   staysBesideCanary,
 } from "./handover/handover.ts";
@@ -72,6 +73,10 @@ export function superviseSlot(
   const [old, ...older] = bestFirst(slot.dirty);
   surplus.push(...older);
   if (next !== undefined && old !== undefined) {
+    if (mustBecomeStopFirst(service, next) && rules.mayCreate(slot)) {
+      const stopFirst = createTask(service, slot.key, "READY", context, slot.tasks);
+      return [...actions, stopTask(next), stopFirst];
+    }
     const { stopsOld, preflight = [] } = planSuccession(
       service,
       slot,

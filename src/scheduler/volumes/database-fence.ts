@@ -42,7 +42,7 @@ export function fencedAnchorOf(view: VolumeView, task: Task): DataAnchor {
   const conflicts = candidates.flatMap((node) => {
     const key = storageKeyOn(node, pathOfSlot(files, task.slot));
     const other = servers.find((server) => server.key === key)?.task;
-    return other ? { nodeId: node.id, other } : [];
+    return other ? { nodeId: node.id, key, other } : [];
   });
   const [first] = conflicts;
   if (first === undefined) return anchor;
@@ -53,7 +53,17 @@ export function fencedAnchorOf(view: VolumeView, task: Task): DataAnchor {
   const needsOwnNode =
     !("pin" in anchor) &&
     conflicts.every(({ nodeId, other }) => other.nodeId === nodeId && isOfSameService(task, other));
-  const { note, remedy } = explain(view, files, first.other, needsOwnNode);
+  // Servers that an older version or the second-writer label has admitted may already share the files. The task's
+  // predecessor then keeps running, because stopping it would not free them.
+  const shared = conflicts.find(
+    ({ key, other }) =>
+      isOfSameService(task, other) &&
+      !isOfSameSlot(task, other) &&
+      predecessorKeyOf(view, task, files) === key,
+  );
+  const { note, remedy } = shared
+    ? explainSharedFiles(view, task, files, shared.other, servers)
+    : explain(view, files, first.other, needsOwnNode);
   if (isBlocked || "pin" in anchor) return { kind: "wait", explanation: `${note}: ${remedy}` };
   const excluded = [
     ...(anchor.kind === "some" ? anchor.excluded : []),
@@ -117,6 +127,41 @@ function isOfSameSlot(task: Task, other: Task): boolean {
 
 function isStopping(view: VolumeView, task: Task): boolean {
   return atLeast(task.desiredState, "SHUTDOWN") && !isDown(view.get("node", task.nodeId));
+}
+
+/** Identifies the data directory of the running task that `task` is to replace, if there is one. */
+function predecessorKeyOf(view: VolumeView, task: Task, files: DatabaseFiles): string | undefined {
+  const predecessor = view
+    .tasksOfService(task.serviceId)
+    .find(
+      (other) =>
+        isOfSameSlot(task, other) &&
+        other.desiredState === "RUNNING" &&
+        atLeast(other.status?.state ?? "NEW", "ASSIGNED"),
+    );
+  const node = predecessor && view.get("node", predecessor.nodeId);
+  return node && storageKeyOn(node, pathOfSlot(files, task.slot));
+}
+
+function explainSharedFiles(
+  view: VolumeView,
+  task: Task,
+  { path }: DatabaseFiles,
+  other: Task,
+  servers: readonly Server[],
+): { note: string; remedy: string } {
+  const name = task.serviceAnnotations?.name;
+  const hostname = hostnameOf(must(view.get("node", other.nodeId), "the server's node"));
+  const ownServers = servers.filter((server) => isOfSameService(task, server.task));
+  const directoryCount = new Set(ownServers.map(({ key }) => key)).size;
+  const command =
+    task.slot > 0
+      ? `skep service scale ${name}=${directoryCount}`
+      : `skep service update --constraint-add node.hostname==${hostname} ${name}`;
+  return {
+    note: `another replica on node ${hostname} also has ${describeStorage(path)} open, and a new database server must be its only user`,
+    remedy: `to let the update continue, run "${command}"; ${secondWriterAdvice}`,
+  };
 }
 
 function explain(

@@ -1,5 +1,7 @@
+import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { hasClaim } from "../../../model/claim.ts";
+import { exclusiveFilesOf } from "../../../model/database-files.ts";
 import { needsAddressOf } from "../../../model/networks/full-subnets.ts";
 import { reasonOf } from "../../../model/reasons.ts";
 import { preflightIdOf } from "../../../model/task-preflight.ts";
@@ -24,6 +26,19 @@ export function keepsOldTaskRunning(old: Task, next: Task, startFirst: boolean):
   }
   return (
     startsBesideOldTask(next, startFirst) && !isUnassigned(old) && observedState(next) !== "RUNNING"
+  );
+}
+
+/**
+ * Whether a start-first successor must be replaced by a stop-first one. The scheduler does not assign it while the old
+ * task has the database's files open, and the old task does not stop before it runs. Such a successor comes from a
+ * move, an older leader, or a spec that allowed a second writer.
+ */
+export function mustBecomeStopFirst({ spec }: Service, next: Task): boolean {
+  return (
+    next.desiredState === "RUNNING" &&
+    fitsNowhere(next) &&
+    exclusiveFilesOf(spec, next) !== undefined
   );
 }
 

@@ -294,3 +294,17 @@ table(
     ],
   },
 );
+
+const database = aTaskSpec({
+  container: { image: "redis:8", mounts: [{ type: "VOLUME", source: "v", target: "/data" }] },
+});
+const fenced = (...given: TaskInput[]) => next(1, { spec: database }, unplaced, ...given);
+const ofDatabase = (...tasks: Scene["tasks"]) => ({ tasks, spec: { task: database } });
+const becomesStopFirst = "REMOVE new1, create v2 in 1 READY";
+
+table("a database's successor that fits nowhere", supervise, {
+  "becomes stop-first": [ofDatabase(old(1), fenced()), becomesStopFirst],
+  "does so in a move": [ofDatabase(old(1, { moving: true }), fenced()), becomesStopFirst],
+  "stays if it is stop-first": [ofDatabase(old(1), fenced(held)), ""],
+  "stays without an old task": [ofDatabase(stopped, fenced()), ""],
+});

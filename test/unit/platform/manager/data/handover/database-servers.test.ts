@@ -117,6 +117,34 @@ table(
   },
 );
 
+table(
+  "the successor of a server that shares its files with another replica",
+  ([service, ...places]: [Service, TaskInput, TaskInput]) =>
+    fencedAnchorOf(
+      stateWith({
+        service: [service],
+        node: [aHostWithPath(1), aHostWithPath(2)],
+        task: places.map((place, index) => aTaskOf(service, { id: `old${index}`, ...place })),
+      }),
+      aTaskOf(service, {
+        id: "next",
+        ...pending,
+        desiredState: "READY",
+        ...places[0],
+      }),
+    ),
+  {
+    "advises fewer replicas": [
+      [db("/srv", { ...two, on: 1 }), { slot: 1 }, second],
+      waits(/another replica on node host1 .* run "skep service scale shop_db=1"/),
+    ],
+    "advises a constraint for a global service": [
+      [db(share, global), { slot: 0, nodeId: "node1" }, { slot: 0, nodeId: "node2" }],
+      waits(/run "skep service update --constraint-add node.hostname==host2 shop_db"/),
+    ],
+  },
+);
+
 const startsFirst = db("/srv", { spec: { update: { order: "START_FIRST" } } });
 
 table("the update order start-first", (service: Service) => updateConfigOf(service).order, {
