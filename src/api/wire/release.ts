@@ -135,7 +135,7 @@ export interface ReleaseServiceJson {
   readonly WasStopped?: boolean;
   /** The update replaces no task, and repeats no finished one. */
   readonly KeepsTasks?: boolean;
-  /** A job runs again, because its last run had another spec. */
+  /** The job's last run had another spec, which is why a deploy retries it, and `skep env` only records it. */
   readonly RanOtherSpec?: boolean;
   /** The service had broken tasks before the release. Absent once the release has succeeded and repaired them. */
   readonly WasBroken?: boolean;

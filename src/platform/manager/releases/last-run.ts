@@ -1,5 +1,6 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../../gen/skep/TaskSpec.ts";
 import { fileTables, withFileIds } from "../../../manager/common/file-references.ts";
 import { specVersionOf } from "../../../manager/orchestrator/task-queries.ts";
@@ -32,18 +33,30 @@ export function hasRunToEnd(view: StoreView, service: Service): boolean {
  */
 export function ranOtherSpec(view: StoreView, service: Service): boolean {
   const { spec } = service;
-  // Blanks the ids of secrets and configs, so that their versions are not compared.
-  const withoutFileIds = (task: TaskSpec | null) =>
-    spec &&
-    fileTables.reduce((rest, table) => withFileIds(rest, table, () => ""), { ...spec, task }).task;
   return deployedSlots(view, service).slots.some(({ tasks, finished }) => {
     const last = tasks.at(-1);
     if (!finished || last?.status?.state !== "COMPLETE") return false;
     // Rotating a secret gives a job a new spec version, but must not trigger a run.
     return specVersionOf(last) === specVersionOf(service)
       ? !sameContainer(last.spec, spec?.task)
-      : !sameContainer(withoutFileIds(last.spec), withoutFileIds(spec?.task ?? null));
+      : !hasContainerOf(last, spec);
   });
+}
+
+/** Whether a task has the container of `spec`, apart from the versions of secrets and configs. */
+export function hasContainerOf(task: Task, spec: ServiceSpec | null): boolean {
+  const withoutFileIds = (taskSpec: TaskSpec | null) =>
+    spec &&
+    fileTables.reduce((rest, table) => withFileIds(rest, table, () => ""), {
+      ...spec,
+      task: taskSpec,
+    }).task;
+  return sameContainer(withoutFileIds(task.spec), withoutFileIds(spec?.task ?? null));
+}
+
+/** The newest task of each slot of the service's last run. */
+export function lastTasksOf(view: StoreView, service: Service): Task[] {
+  return deployedSlots(view, service).slots.flatMap(({ tasks }) => tasks.at(-1) ?? []);
 }
 
 /** Whether none of the service's tasks is running or about to run. */

@@ -25,6 +25,7 @@ import { type MoveContext, writeStep } from "./apply-move.ts";
 import type { Content } from "./content.ts";
 import { runsOnce } from "./evaluate-step.ts";
 import { isStoppedByHandover } from "./handovers.ts";
+import { ranOtherVersion } from "./job-versions.ts";
 import { hasRunToEnd, isAtRest, lastRunOf, ranOtherSpec, withCurrentRun } from "./last-run.ts";
 import { checkOwner, type Objects, withObjectIds } from "./put-objects.ts";
 
@@ -48,10 +49,16 @@ export function serviceSteps(
     const isOneShot =
       runsOnce(content.services, desired) ||
       (content.completed.includes(desired.name) && (!service || isAtRest(view, service)));
-    const target =
-      service && isOneShot && request.isRollback
-        ? withCurrentRun(service, specWithIds)
-        : specWithIds;
+    // `skep env` must not repeat a migration of a version that the stack was rolled back to. A change that selects
+    // another image asks for that version's run.
+    const wouldRunOtherVersion =
+      changesVariables &&
+      service !== undefined &&
+      (isOneShot || hasRunToEnd(view, service)) &&
+      imageOf(specWithIds) === imageOf(service.spec) &&
+      ranOtherVersion(view, service);
+    const mustNotRun = wouldRunOtherVersion || (isOneShot && request.isRollback);
+    const target = service && mustNotRun ? withCurrentRun(service, specWithIds) : specWithIds;
     // The round trip through the codec normalizes the spec to its stored form.
     const spec = codec.decode(codec.encode(service ? withRuntimeState(service, target) : target));
     checkFiles(view, spec);
@@ -63,8 +70,8 @@ export function serviceSteps(
     const isLeftAlone = isSkipped || (staysStopped && sameServiceSpec(spec, service.spec));
     const action = isLeftAlone
       ? "STEP_KEEP"
-      : actionFor(view, service, spec, isOneShot, request.isRollback);
-    const image = spec.task?.container?.image ?? "";
+      : actionFor(view, service, spec, { isOneShot, mustNotRun, isRollback: request.isRollback });
+    const image = imageOf(spec);
     const before = action === "STEP_KEEP" ? null : (service?.spec ?? null);
     return {
       name: desired.name,
@@ -77,6 +84,7 @@ export function serviceSteps(
       action,
       before,
       ...(service && notesForDiff(view, service, spec, action)),
+      ...(wouldRunOtherVersion && action === "STEP_RECORD" && { ranOtherSpec: true }),
       serviceId: service?.id ?? "",
     };
   });
@@ -172,6 +180,10 @@ function releasedNames(view: StoreView, releases: readonly Release[]): Set<strin
   );
 }
 
+function imageOf(spec: ServiceSpec | null): string {
+  return spec?.task?.container?.image ?? "";
+}
+
 function notesForDiff(view: StoreView, service: Service, spec: ServiceSpec, action: StepAction) {
   if (action === "STEP_UPDATE" && keepsTasks(view, service, spec)) return { keepsTasks: true };
   return action === "STEP_RETRY" && ranOtherSpec(view, service) ? { ranOtherSpec: true } : {};
@@ -197,8 +209,7 @@ function actionFor(
   view: StoreView,
   service: Service | undefined,
   spec: ServiceSpec,
-  isOneShot: boolean,
-  isRollback: boolean,
+  { isOneShot, mustNotRun, isRollback }: Record<"isOneShot" | "mustNotRun" | "isRollback", boolean>,
 ): StepAction {
   if (service === undefined) return "STEP_CREATE";
   if (serviceModeOf(spec) !== serviceModeOf(service.spec)) {
@@ -207,7 +218,7 @@ function actionFor(
     throw failedPrecondition(message);
   }
   const isSame = sameServiceSpec(spec, service.spec);
-  if (isOneShot && isRollback) return isSame && !service.stopped ? "STEP_KEEP" : "STEP_RECORD";
+  if (mustNotRun) return isSame && !service.stopped ? "STEP_KEEP" : "STEP_RECORD";
   if (!isSame) return isOneShot && hasDoneWork(view, service, spec) ? "STEP_RECORD" : "STEP_UPDATE";
   // The spec is unchanged, so the only question is whether the service must run again.
   const { failed, givenUp, completed, wanted } = lastRunOf(view, service);
