@@ -24,6 +24,7 @@ const rules: Record<string, Rule> = {
   "ContainerSpec.followsTag": { ifLost: "a forced update keeps the image, as with 0.5.0" },
   "ContainerSpec.shownImage": { ifLost: "clients read the image with its digest" },
   "ContainerStatus.conflicts": { ifLost: "deploys name these files again after the next start" },
+  "InputFile.lineOwners": { ifLost: "all lines of the file have one source, as with 0.7.0" },
   "InputFile.omittedNames": { ifLost: "`skep env` takes these variables as unset, as with 0.6.0" },
   "Kept.superseded": { ifLost: "it is inferred again from the tasks that run" },
   "KeptVolume.isRetry": { ifLost: "an earlier copy stays in the new mount, as with 0.5.0" },

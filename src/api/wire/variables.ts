@@ -122,9 +122,12 @@ export interface InputFileJson {
   readonly Kind: string;
   /** Relative to the folder. */
   readonly Path: string;
+  /** For an env file: the checkout's own copy. Older clients record it with the imported lines merged in. */
   readonly Text: string;
-  /** For an env file: the checkout that last changed its values, or "". */
+  /** The source of an env file's lines: "git", the checkout that last changed them, or "" if it is unknown. */
   readonly Owner: string;
+  /** By variable: the source of each line whose source is not `Owner`. */
+  readonly LineOwners?: ValuesJson;
   /** For "dotenv" and "dotenv-part": the variables that `Text` omits because the deploy did not use them. */
   readonly OmittedNames?: readonly string[];
 }

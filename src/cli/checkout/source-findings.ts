@@ -2,10 +2,9 @@ import { existsSync } from "node:fs";
 import { relative, resolve } from "node:path";
 import type { Finding } from "../../project/undo-checks/finding.ts";
 import type { Redeploy } from "../../project/variables/recorded/build-records.ts";
-import {
-  changedComposeFiles,
-  changedVariableSources,
-} from "../../project/variables/recorded/changed-sources.ts";
+import { changedComposeFiles } from "../../project/variables/recorded/changed-sources.ts";
+import { changedVariableSources } from "../../project/variables/recorded/changed-variables.ts";
+import { deployerOf } from "../../project/variables/source-findings.ts";
 import type { Project } from "../project/open-project.ts";
 import type { CheckoutDeploy } from "./open-checkout.ts";
 
@@ -17,7 +16,7 @@ export function composeFileNames({ folder, sources }: Project): string[] {
 /** How the compose files, and the sources of the variables of `services`, differ from those of the last deploy. */
 export function sourceFindings(
   project: Project,
-  { releases, place }: CheckoutDeploy,
+  { checkout, releases, place }: CheckoutDeploy,
   redeploy: Redeploy,
   services: readonly string[],
 ): Finding[] {
@@ -25,6 +24,6 @@ export function sourceFindings(
   const last = releases.find(({ State, Files }) => State === "deployed" && Files.length > 0);
   return [
     ...changedComposeFiles(last, { Files: composeFileNames(project), Place: place }, exists),
-    ...changedVariableSources(redeploy, services, exists),
+    ...changedVariableSources(redeploy, services, deployerOf(checkout, releases), exists),
   ];
 }

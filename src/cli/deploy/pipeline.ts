@@ -22,7 +22,6 @@ import { parseChoice } from "../../project/values/values.ts";
 import { buildRecords } from "../../project/variables/recorded/build-records.ts";
 import { droppedBuildArguments } from "../../project/variables/recorded/changed-sources.ts";
 import { BuildFiles } from "../checkout/build-files.ts";
-import { envFindings } from "../checkout/env-findings.ts";
 import { beginCheckoutDeploy } from "../checkout/open-checkout.ts";
 import { checkDuplicateStack, recordCheckout } from "../checkout/record-checkout.ts";
 import { composeFileNames, sourceFindings } from "../checkout/source-findings.ts";
@@ -193,7 +192,6 @@ async function readInputs({ session, flags, project, named, overrides }: DeployC
     await printCluster(session, stack);
   const parallelMax = Number(compose.setting("COMPOSE_PARALLEL_LIMIT") ?? 0);
   const checkoutDeploy = beginCheckoutDeploy(folder, Place, releases, preview, flags.dropFile);
-  checkoutDeploy.findings.push(...envFindings(checkoutDeploy, compose.replaced));
   const [withMounts, files] = await Promise.all([
     convertProjectMounts(session, stack, model, { ...flags, checkoutDeploy }),
     BuildFiles.open(session, stack, checkoutDeploy),

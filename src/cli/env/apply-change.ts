@@ -25,7 +25,7 @@ import {
 } from "../deploy/submit.ts";
 import { planValues } from "../plan/plan-values.ts";
 import { listServicesWithStatus } from "../stacks/stack-state.ts";
-import { doneText, editNotes, planNotes } from "./change-texts.ts";
+import { doneText, editNotes, heldJobNotes, planNotes } from "./change-texts.ts";
 import { checkStorable } from "./older-versions/refusals.ts";
 
 export interface ChangeFlags extends ReleaseFlags {
@@ -68,7 +68,7 @@ export async function applyChange(
         )
       : undefined;
   const printNotes = () => {
-    for (const text of editNotes(command, next, to.Files)) session.warn(text);
+    for (const text of editNotes(command, next, { from, to })) session.warn(text);
   };
   const doneMessage =
     command.kind === "unset" && !changesStore && differingNames(from, to).length === 0
@@ -108,6 +108,7 @@ export async function applyChange(
       const ofNames = to.Changed.length > 0 ? ` of ${to.Changed.join(", ")}` : "";
       const pendingMessage = `The change${ofNames} is stored if release ${created.Release.Number} succeeds.`;
       session.print(flags.dryRun ? doneMessage : pendingMessage);
+      for (const text of heldJobNotes(created.Release)) session.warn(text);
       await showAndAwaitRelease(session, created, flags, { untouched });
     }
   }

@@ -1,6 +1,11 @@
-import type { InputFileJson, StoredJson } from "../../api/wire/variables.ts";
+import type { ReleaseJson } from "../../api/wire/release.ts";
+import type { InputsJson, StoredJson } from "../../api/wire/variables.ts";
+import { groupBy } from "../../base/lists.ts";
+import { abbreviateNames } from "../../project/undo-checks/finding.ts";
+import { differingNames } from "../../project/variables/changed-inputs.ts";
 import type { EnvCommand } from "../../project/variables/edit-stored.ts";
-import { isEnvFile, valuesIn } from "../../project/variables/env-texts.ts";
+import { dotenvsOf } from "../../project/variables/env-texts.ts";
+import { fileDefinitions, sourceTitle } from "../../project/variables/sources.ts";
 import { importedAt, overridesOf } from "../../project/variables/stored-files.ts";
 import type { ValuesPlan } from "../plan/plan-values.ts";
 
@@ -25,20 +30,29 @@ export function doneText(stack: string, command: EnvCommand, isDryRun: boolean):
 
 /**
  * Warnings about variables whose resulting value may surprise the user. `next` is the stored state after the command.
+ * `from` and `to` are the current release's inputs before and after it.
  */
 export function editNotes(
   command: EnvCommand,
   next: StoredJson,
-  released: readonly InputFileJson[],
+  { from, to }: { readonly from: InputsJson; readonly to: InputsJson },
 ): string[] {
-  if (command.kind === "unset") {
-    const files = [...released.filter(isEnvFile), ...(next.Imports?.Files ?? [])];
-    return command.names.flatMap((name) => {
-      const path = files.findLast(({ Text }) => valuesIn(Text).has(name))?.Path;
-      return path === undefined
-        ? []
-        : `${name} has its value of ${path || "an earlier import"} again; add --from-files to remove that too`;
-    });
+  if (command.kind === "unset")
+    return fallbacksOf(command.names, { ...to, ...next }).map(
+      ({ name, title }) =>
+        `${name} has its value of ${title} again; add --from-files to remove that too`,
+    );
+  if (command.kind === "clear") {
+    const changed = differingNames(from, to);
+    const fallbacks = fallbacksOf(changed, { ...to, ...next });
+    const gone = changed.filter((name) => !fallbacks.some((fallback) => fallback.name === name));
+    return [
+      ...[...groupBy(fallbacks, ({ title }) => title)].map(
+        ([title, variables]) =>
+          `${title} supplies ${abbreviateNames(variables.map(({ name }) => name))} again`,
+      ),
+      ...(gone.length > 0 ? [`no env file of the last deploy has ${abbreviateNames(gone)}`] : []),
+    ];
   }
   if (command.kind !== "import") return [];
   const { Path, Values } = command.file;
@@ -62,6 +76,14 @@ export function editNotes(
   ];
 }
 
+/** Warnings about the jobs that a release of `skep env` does not run. */
+export function heldJobNotes({ Services }: ReleaseJson): string[] {
+  return Services.filter(({ Action, RanOtherSpec }) => Action === "record" && RanOtherSpec).map(
+    ({ Name }) =>
+      `service ${Name} last ran as another version, so it gets the values but does not run before the next \`skep deploy\``,
+  );
+}
+
 /** Warnings about skipped services and about variables that no service uses. */
 export function planNotes({ skipped, unused }: Pick<ValuesPlan, "skipped" | "unused">): string[] {
   const notes = skipped.map(
@@ -72,4 +94,25 @@ export function planNotes({ skipped, unused }: Pick<ValuesPlan, "skipped" | "unu
   return [
     `no service gets ${unused.join(", ")}; for that, the compose file must use the variable, or give a service an env_file`,
   ];
+}
+
+// The sources that supply these variables now, in any of the env files.
+function fallbacksOf(
+  names: readonly string[],
+  inputs: InputsJson,
+): { name: string; title: string }[] {
+  const recorded = [
+    ...dotenvsOf(inputs.Files),
+    ...inputs.Files.filter(({ Kind }) => Kind === "env"),
+  ];
+  const paths = [...recorded, ...(inputs.Imports?.Files ?? [])].map(({ Path }) => Path);
+  const perFile = [...new Set(paths)].map((path) =>
+    fileDefinitions(inputs, [{ path, copy: recorded.findLast(({ Path }) => Path === path) }]),
+  );
+  return names.flatMap((name) => {
+    const titles = perFile
+      .flatMap((definitions) => definitions(name)[0]?.source ?? [])
+      .map(sourceTitle);
+    return titles.length > 0 ? { name, title: [...new Set(titles)].join(" and ") } : [];
+  });
 }

@@ -59,7 +59,7 @@ export function addEnvCommands(program: Command, open: OpenSession): void {
   withChangeFlags(env.command("unset"))
     .description("Remove variables, also from the running services")
     .argument("[key...]")
-    .option("--all", "remove all stored variables of the stack")
+    .option("--all", "remove all stored variables, so that the env files of the last deploy apply")
     .option("--from-files", "remove a variable that overrides an env file from that file too")
     .action(async (names: string[], flags: Flags & UnsetFlags) =>
       runEnvChange(diffSession(open(), flags), await requireStackName(flags), flags, (target) =>
@@ -68,12 +68,10 @@ export function addEnvCommands(program: Command, open: OpenSession): void {
     );
   withProjectFlags(env.command("ls"))
     .alias("list")
-    .description(
-      "List the stored variables, and the services that do not use their current values yet",
-    )
+    .description("List the running and the stored variables, with the source of each")
     .option("--filter <filter>", "filter by the start of the name, such as name=DB_", collect)
     .option("--format <format>", formatHelp)
-    .option("-q, --quiet", "print only names")
+    .option("-q, --quiet", "print only the names of the stored variables")
     .action((flags: ListingFlags & ProjectFlags) =>
       listVariables(open(), () => requireStackName(flags), flags),
     );

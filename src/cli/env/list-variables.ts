@@ -3,6 +3,7 @@ import { invalid } from "../../project/values/values.ts";
 import { noInputs } from "../../project/variables/changed-inputs.ts";
 import { inputGroups, releasedServices } from "../../project/variables/recorded/input-groups.ts";
 import { pendingVariables } from "../../project/variables/recorded/pending.ts";
+import { runningVariables } from "../../project/variables/recorded/running-variables.ts";
 import { storedNames } from "../../project/variables/stored-files.ts";
 import { mayDeploy } from "../deploy/authorize.ts";
 import { formatAge, parseTime } from "../output/units.ts";
@@ -13,6 +14,7 @@ import { listStackServices } from "../stacks/stack-state.ts";
 import type { Column } from "../text/list.ts";
 import { checkFormat } from "../text/list.ts";
 import { explainOldSwarm } from "./older-versions/refusals.ts";
+import { type StackVariables, variableRows } from "./variable-rows.ts";
 
 const columns: readonly Column[] = [
   ["NAME", "Name"],
@@ -20,6 +22,9 @@ const columns: readonly Column[] = [
   ["BY", "User"],
   ["FILES", "Files"],
   ["PENDING", "Pending"],
+  ["STORED", "Stored"],
+  ["SOURCE", "Source"],
+  ["OVERRIDES", "Overrides"],
   ["UPDATED AT", "UpdatedAt", "hidden"],
 ];
 
@@ -37,27 +42,30 @@ export async function listVariables(
   });
   const stack = await findStack();
   const variables = await session.client.variables.list(stack).catch(explainOldSwarm);
-  const pending = flags.quiet ? new Map<string, string[]>() : await readPending(session, stack);
-  const rows = variables
-    .filter(({ Name }) => prefixes.some((prefix) => Name.startsWith(prefix)))
-    .map(({ Name, UpdatedAt, User, Files = [] }) => [
-      Name,
-      formatAge(session.now() - parseTime(UpdatedAt)),
-      User,
-      Files.join(", "),
-      pending.get(Name)?.join(", ") ?? "",
-      UpdatedAt,
+  // Scripts pass the names of `--quiet` to `skep env unset`, so it lists only stored variables.
+  const details = flags.quiet ? {} : await readDetails(session, stack);
+  const rows = variableRows({ variables, ...details })
+    .filter(({ name }) => prefixes.some((prefix) => name.startsWith(prefix)))
+    .map(({ name, variable, pending, stored, source, overrides }) => [
+      name,
+      variable ? formatAge(session.now() - parseTime(variable.UpdatedAt)) : "",
+      variable?.User ?? "",
+      variable?.Files?.join(", ") ?? "",
+      pending.join(", "),
+      stored,
+      source,
+      overrides,
+      variable?.UpdatedAt ?? "",
     ]);
   printList(session, columns, rows, flags);
-  for (const [name, services] of pending)
-    if (!variables.some(({ Name }) => Name === name))
-      session.warn(`${name} is no longer stored, which is pending for ${services.join(", ")}`);
 }
 
-/** Maps each variable to the services that do not yet run with its stored value. */
-async function readPending(session: Session, stack: string): Promise<Map<string, string[]>> {
+async function readDetails(
+  session: Session,
+  stack: string,
+): Promise<Omit<StackVariables, "variables">> {
   // Reading a release's inputs requires the right to deploy the stack.
-  if (!(await mayDeploy(session, stack))) return new Map();
+  if (!(await mayDeploy(session, stack))) return {};
   const [values, releases, stackServices, capabilities] = await Promise.all([
     session.client.variables.values(stack),
     session.client.releases.list(stack),
@@ -65,11 +73,18 @@ async function readPending(session: Session, stack: string): Promise<Map<string,
     readNodeCapabilities(session),
   ]);
   const deployedSpecs = releasedServices(releases, stackServices).map(({ Spec }) => Spec);
-  if (deployedSpecs.length === 0)
-    return new Map(storedNames(values).map((name) => [name, ["first deploy"]]));
   const groups = inputGroups(
     values.Inputs ?? noInputs,
     deployedSpecs.map(({ Name }) => Name),
   );
-  return pendingVariables(groups, values, { ...noContext, ...capabilities, stack, deployedSpecs });
+  const context = { ...noContext, ...capabilities, stack, deployedSpecs };
+  const specs = stackServices.map(({ Spec }) => Spec);
+  return {
+    stored: values,
+    running: runningVariables(groups, specs, context),
+    pending:
+      deployedSpecs.length === 0
+        ? new Map(storedNames(values).map((name) => [name, ["first deploy"]]))
+        : pendingVariables(groups, values, context),
+  };
 }

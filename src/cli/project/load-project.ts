@@ -11,7 +11,7 @@ import { noContext, type UpContext } from "../../project/semantics/draft.ts";
 import { noInputs } from "../../project/variables/changed-inputs.ts";
 import { checkoutNotes } from "../../project/variables/checkout-notes.ts";
 import { checkNothingHidden } from "../../project/variables/hidden-texts.ts";
-import { type ReplacedFile, readCheckout } from "../../project/variables/read-checkout.ts";
+import { readCheckout } from "../../project/variables/read-checkout.ts";
 import type { Redeploy } from "../../project/variables/recorded/build-records.ts";
 import {
   secretVersions,
@@ -41,8 +41,6 @@ export interface LoadedProject extends UpNotes, Pick<Project, "setting"> {
   /** The stack's revision, with which the leader detects concurrent changes. */
   readonly revision: string | undefined;
   readonly preview: Preview;
-  /** The recorded env files that this checkout's files replace. */
-  readonly replaced: readonly ReplacedFile[];
   /** This deploy's inputs alongside those of the current release, for comparing them. */
   readonly redeploy: Redeploy;
   readonly secretVersions: ValuesJson;
@@ -109,7 +107,7 @@ export async function loadProject(
     values ?? { Stored: {}, Release: 0, Hidden: [] },
     (setting) => ({ ...context, profiles: profilesOf(setting, flags) }),
   );
-  const { model, problems, setting, inputs, replaced } = reading;
+  const { model, problems, setting, inputs } = reading;
   checkNothingHidden(project.sources, context.deployedSpecs);
   problems.refuseDropped();
   problems.check();
@@ -127,7 +125,6 @@ export async function loadProject(
     secretVersions: versions,
     managersSupportServiceInputs: capabilities.managersSupportServiceInputs,
     setting,
-    replaced,
     preview,
     revision: values?.Revision,
     inputs: values && { ...inputs, ...copied, Preview: preview.kind },

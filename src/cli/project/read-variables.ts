@@ -4,6 +4,7 @@ import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts"
 import type { InputsJson, StackValuesJson } from "../../api/wire/variables.ts";
 import { decodeText } from "../../base/decode-text.ts";
 import { checkoutName } from "../../client/connection/client-name.ts";
+import { findGitRoot, gitTracks } from "../../project/checkout/git-ignored.ts";
 import { checkStackName } from "../../project/names.ts";
 import { copiedStored } from "../../project/variables/edit-stored.ts";
 import type { Checkout } from "../../project/variables/read-checkout.ts";
@@ -56,10 +57,7 @@ export async function readDeployValues(
     Release: 0,
     Hidden: [],
     ...(Compose && { Compose }),
-    // No checkout owns the new stack's files yet.
-    ...(Inputs && {
-      Inputs: { ...Inputs, Files: Inputs.Files.map((file) => ({ ...file, Owner: "" })) },
-    }),
+    ...(Inputs && { Inputs }),
   };
   const line = `Stack ${stack} starts with the variables of stack ${from}: ${names.join(", ") || "none is stored"}`;
   return { values, copied: { Changed: names, NextImports: values.Imports }, lines: [line] };
@@ -93,6 +91,7 @@ export function checkoutOf(
       visibleEnvFiles.every(({ file, text }) => text === "" && isUnavailable(file)),
     folderInRepository: relative(root, folder),
     owner: checkoutName(root),
+    isTracked: (path) => (findGitRoot(folder) === undefined ? undefined : gitTracks(folder, path)),
   };
 }
 

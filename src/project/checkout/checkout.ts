@@ -33,6 +33,10 @@ export function isSender(
   return sender === name || isWithin(sender, repoRoot);
 }
 
+export function isCiCheckout(name: string): boolean {
+  return name.startsWith("CI:");
+}
+
 /** The name of the checkout that uploaded a version of a secret or config. `releases` are sorted newest first. */
 export function senderOfVersion(releases: readonly ReleaseJson[], id: string): string {
   const oldestUse = releases.findLast(({ Secrets, Configs }) =>

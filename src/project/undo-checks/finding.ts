@@ -1,4 +1,5 @@
 import { fewNames } from "../../base/lists.ts";
+import { shellWord } from "../../base/shell-word.ts";
 
 /** A change by someone else that a deploy would revert. */
 export interface Finding {
@@ -12,4 +13,9 @@ export interface Finding {
 /** Abbreviates a list of names: "a, b and 3 more". */
 export function abbreviateNames(names: readonly string[], shownMax = 8): string {
   return fewNames(names, shownMax);
+}
+
+/** Formats a repeated flag for a message. */
+export function flagsText(flag: string, values: readonly string[]): string {
+  return `\`${values.map((value) => `${flag} ${shellWord(value)}`).join(" ")}\``;
 }

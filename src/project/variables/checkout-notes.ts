@@ -27,6 +27,15 @@ export function checkoutNotes(
     const stored = storedNamesAt(inputs, Path);
     return (name) => !stored.has(name) && !isClientSetting(name);
   });
+  const addedToImport = namesByFile(localFiles, ({ Kind, Path }) => {
+    const stored = storedNamesAt(inputs, Path);
+    const isImported = importedAt(inputs, Path) !== undefined;
+    return (name) =>
+      isImported &&
+      !stored.has(name) &&
+      !isClientSetting(name) &&
+      (Kind === "env" || referenced.has(name));
+  });
   const isRequired = (path: string) =>
     reading.envFileUsers.some(({ fields }) =>
       fields.env_file?.some((envFile) => envFile.path === path && envFile.required !== false),
@@ -35,6 +44,9 @@ export function checkoutNotes(
     ...overridden.map(
       ([path, names]) =>
         `The stored variables override ${names} of ${path}; \`skep env set\` and \`skep env import\` change them`,
+    ),
+    ...addedToImport.map(
+      ([path, names]) => `This checkout's ${path} adds ${names} to the imported ${path}`,
     ),
     ...namesByFile(localFiles, (_file) => (name) => removed.has(name)).map(
       ([path, names]) =>

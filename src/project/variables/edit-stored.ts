@@ -76,7 +76,7 @@ export function editOf(
         ...Object.keys(Marks),
         ...Files.flatMap(({ Text }) => placeholdersIn(Text)),
       ];
-      return { names: editEach(names, clearEdit) };
+      return { names: editEach(names, () => ({ deleteFrom: "imports" })) };
     }
     case "import": {
       const { Kind, Path, Text, Values } = command.file;
@@ -171,7 +171,6 @@ interface VariableState extends NameEdit {
   /** The value that overrides all files, if any. */
   readonly override: string | undefined;
   readonly wasRemoved: boolean;
-  readonly isImported: boolean;
   /** The variable's value in each file that sets it, by path. */
   readonly files: ReadonlyMap<string, string>;
 }
@@ -192,16 +191,10 @@ function variableStates(
     value: values.get(name),
     mark: marks.get(name),
     override: overrides.get(name),
-    isImported: imports.some(({ Path, Values }) => Path !== "" && Object.hasOwn(Values, name)),
     files: new Map(
       parsed.flatMap(([path, all]) => (all.has(name) ? [[path, all.get(name) ?? ""]] : [])),
     ),
   });
-}
-
-function clearEdit(variable: VariableState): NameEdit {
-  const wouldUnsetEverywhere = unsetEdit(variable, false).deleteFrom === "all";
-  return { deleteFrom: variable.isImported || wouldUnsetEverywhere ? "all" : "imports" };
 }
 
 function unsetEdit(

@@ -31,6 +31,17 @@ export function valuesIn(text: string): Map<string, string> {
   );
 }
 
+/** Like `valuesIn`, but a value that may have references stays as written, so that it changes only with its own line. */
+export function unexpandedValuesIn(text: string): Map<string, string> {
+  const lines = linesIn(text);
+  return new Map(
+    [...valuesIn(text)].map(([name, value]) => {
+      const line = lines.get(name) ?? "";
+      return [name, line.includes("$") ? line.replace(/^[^=:]*[=:]/, "").trim() : value];
+    }),
+  );
+}
+
 /** Filters the assignments of an env file. They stay verbatim, so references between them still work. */
 export function onlyAssignments(text: string, shouldKeep: (name: string) => boolean): string {
   const { assignments, sourceTexts } = parseDotenv(text, () => undefined);

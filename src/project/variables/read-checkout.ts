@@ -1,15 +1,16 @@
-import { join, relative, resolve } from "node:path";
+import { relative, resolve } from "node:path";
 import { redacted } from "../../api/syntax/variables/redacted.ts";
 import type { InputFileJson, InputsJson, StackValuesJson } from "../../api/wire/variables.ts";
 import { envVariables } from "../load/load.ts";
 import type { Variables } from "../load/substitute.ts";
 import { Problems } from "../problems.ts";
 import type { UpContext } from "../semantics/draft.ts";
-import { isEnvFile, valuesIn } from "./env-texts.ts";
-import { differingFiles, inferFiles } from "./older-versions/infer-files.ts";
+import { isDotenvFile, isEnvFile, withPlaceholders } from "./env-texts.ts";
+import { inferFiles, withInferredValues } from "./older-versions/infer-files.ts";
 import { type LoadedProject, type ProjectSource, publicNames, readInputs } from "./read-inputs.ts";
-import { dotenvsToRecord, type FindPrevious, restoredDotenvs } from "./record-dotenvs.ts";
-import { overridesOf, storedDotenvs, storedNames, storedNamesAt } from "./stored-files.ts";
+import { dotenvsToRecord, restoredDotenvs } from "./record-dotenvs.ts";
+import { fileFinder, withLineOwners } from "./record-owners.ts";
+import { overridesOf, removedNames, storedDotenvs, storedNames } from "./stored-files.ts";
 
 /** Larger compose files are not recorded in the release, so `skep env` cannot apply changes without a checkout. */
 const recordedLengthMax = 512 * 1024;
@@ -21,14 +22,8 @@ export interface Checkout extends ProjectSource {
   readonly folderInRepository: string;
   /** Identifies this checkout. */
   readonly owner: string;
-}
-
-/** An env file that was last deployed from another checkout, and has different values in this one. */
-export interface ReplacedFile {
-  readonly path: string;
-  /** The other checkout. Empty if the release recorded no inputs. */
-  readonly owner: string;
-  readonly names: readonly string[];
+  /** Whether git tracks a file. Undefined without git. */
+  isTracked(path: string): boolean | undefined;
 }
 
 export interface LoadedCheckout extends LoadedProject {
@@ -44,7 +39,8 @@ export interface LoadedCheckout extends LoadedProject {
   readonly localFiles: readonly InputFileJson[];
   /** The env files that the checkout lacks, retained from the current release (the last successful deploy). */
   readonly retainedFiles: readonly InputFileJson[];
-  readonly replaced: readonly ReplacedFile[];
+  /** For a release that recorded no inputs: the env files with which it was deployed, as far as they can be inferred. */
+  readonly inferredFiles: readonly InputFileJson[] | undefined;
   /** The variables whose values could not be inferred from a release that recorded no inputs. */
   readonly unknown: readonly string[];
 }
@@ -71,16 +67,10 @@ export function readCheckout(
   const { files: previousFiles, unknown } = isOldRelease
     ? inferFiles(checkout, checkout.lacksDotenv, cluster, contextOf(settingOf(checkout.envFiles)))
     : { files: cluster.Inputs?.Files.filter(isEnvFile) ?? [], unknown: [] };
-  // Match by the path in the repository first, because the compose file may have moved to another folder. A release has
-  // at most one "dotenv" file, which matches any path.
-  const findPrevious: FindPrevious = (kind, path) => {
-    const files = previousFiles.filter(({ Kind }) => Kind === kind);
-    const repoPath = join(checkout.folderInRepository, path);
-    return (
-      files.find(({ Path }) => join(cluster.Inputs?.FolderInRepository ?? "", Path) === repoPath) ??
-      files.find(({ Path }) => Path === path || kind === "dotenv")
-    );
-  };
+  const findPrevious = fileFinder(
+    { Files: previousFiles, FolderInRepository: cluster.Inputs?.FolderInRepository ?? "" },
+    checkout.folderInRepository,
+  );
   const retainedFiles = checkout.lacksDotenv ? restoredDotenvs(previousFiles) : [];
   const localFiles = (checkout.lacksDotenv ? [] : checkout.envFiles).map(({ file, text }) =>
     inputFile("dotenv", relative(folder, file), text),
@@ -102,11 +92,24 @@ export function readCheckout(
   const source = { ...checkout, envFiles, readText, otherFiles: previousFiles };
   const allowMissingEnvFiles = storedNames(cluster).length > 0;
   const reading = readInputs(source, cluster, context, allowMissingEnvFiles);
-  const { files, replaced } = withOwners(
-    checkout,
-    cluster,
-    { ...reading, localFiles },
-    findPrevious,
+  const hasDotenv = !checkout.lacksDotenv || retainedFiles.some(isDotenvFile);
+  const ownEnvFiles = reading.files.flatMap((file) =>
+    isEnvFile(file)
+      ? ([...localFiles, ...retainedFiles].find((own) => isSame(own, file)) ?? [])
+      : [],
+  );
+  // Imported lines are not recorded with the files, so that the files still apply once the import is removed.
+  const files = [
+    ...dotenvsToRecord(checkout, hasDotenv ? envFiles : [], reading, findPrevious),
+    ...ownEnvFiles,
+  ].map((file) =>
+    withLineOwners(
+      { ...file, Text: withPlaceholders(file.Text, removedNames(cluster)) },
+      findPrevious(file.Kind, file.Path) ??
+        (isDotenvFile(file) ? findPrevious("dotenv", "") : undefined),
+      localFiles,
+      checkout,
+    ),
   );
   // Keep recording the env files that services of inactive profiles may need.
   const inactiveFiles = reading.model.up?.inactive.size
@@ -128,11 +131,6 @@ export function readCheckout(
     Profiles: context.profiles,
     Files: [...composeFiles(checkout, reading), ...files, ...inactiveFiles],
   };
-  if (isOldRelease) {
-    // Inferred files have no owner.
-    const fromCheckout = files.filter(({ Owner }) => Owner);
-    replaced.push(...differingFiles(checkout, fromCheckout, cluster, context));
-  }
   return {
     ...reading,
     context,
@@ -140,46 +138,9 @@ export function readCheckout(
     inputs,
     localFiles,
     retainedFiles,
-    replaced,
+    inferredFiles: isOldRelease ? withInferredValues(checkout, files, cluster, context) : undefined,
     unknown,
   };
-}
-
-// The env files to record in the release. The `Owner` of each is the checkout that last changed its values.
-function withOwners(
-  checkout: Checkout,
-  cluster: StackValuesJson,
-  reading: LoadedProject & { readonly localFiles: readonly InputFileJson[] },
-  findPrevious: FindPrevious,
-): { readonly files: InputFileJson[]; readonly replaced: ReplacedFile[] } {
-  const { shell, owner, lacksDotenv } = checkout;
-  const recorded = valuesIn(findPrevious("dotenv", "")?.Text ?? "");
-  const { merged, parts } = dotenvsToRecord(checkout, reading, findPrevious);
-  // Only used variables are recorded, so for a newly used one the other checkout's value is unknown.
-  const wasUsed = (name: string) =>
-    recorded.has(name) || cluster.Inputs?.Files.some(({ Text }) => Text.includes(name));
-  const replaced: ReplacedFile[] = [];
-  const files = [...merged, ...reading.files.filter(isEnvFile)].map((file) => {
-    const before = findPrevious(file.Kind, file.Path);
-    const isLocal =
-      file.Kind === "env"
-        ? reading.localFiles.some((candidate) => isSame(candidate, file))
-        : !lacksDotenv;
-    if (!isLocal) return { ...file, Owner: before?.Owner ?? "" };
-    const [now, old] = [valuesIn(file.Text), valuesIn(before?.Text ?? "")];
-    const stored = storedNamesAt(cluster, file.Path);
-    const isRelevant = (name: string) =>
-      file.Kind === "env" ||
-      (reading.referenced.has(name) && shell(name) === undefined && wasUsed(name));
-    const changedNames = [...new Set([...old.keys(), ...now.keys()])].filter(
-      (name) => old.get(name) !== now.get(name) && !stored.has(name) && isRelevant(name),
-    );
-    if (changedNames.length === 0) return { ...file, Owner: before?.Owner || owner };
-    if (before?.Owner && before.Owner !== owner)
-      replaced.push({ path: file.Path, owner: before.Owner, names: changedNames });
-    return { ...file, Owner: owner };
-  });
-  return { files: [...files, ...parts], replaced };
 }
 
 function inputFile(Kind: string, Path: string, Text: string): InputFileJson {

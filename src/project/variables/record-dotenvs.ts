@@ -4,50 +4,42 @@ import type { InputFileJson } from "../../api/wire/variables.ts";
 import type { ComposeSource } from "../load/load.ts";
 import { dotenvsOf, joinedText, linesIn, onlyAssignments, valuesIn } from "./env-texts.ts";
 import type { LoadedProject, ProjectSource } from "./read-inputs.ts";
+import type { FindPrevious } from "./record-owners.ts";
 
-type DotenvSource = Pick<ProjectSource, "folder" | "envFiles"> & { readonly lacksDotenv: boolean };
-
-/** Looks up a file that the last deploy recorded. */
-export type FindPrevious = (kind: string, path: string) => InputFileJson | undefined;
-
-interface RecordedDotenvs {
-  /** All files merged into one, or empty if the project has none. */
-  readonly merged: readonly InputFileJson[];
-  /** Each `--env-file` by itself, if there are several. */
-  readonly parts: readonly InputFileJson[];
-}
+type DotenvSource = Pick<ProjectSource, "folder"> & { readonly lacksDotenv: boolean };
 
 /**
  * What a deploy records of `.env` or its `--env-file`s. Unused lines may hold personal credentials, so only their names
- * leave the checkout.
+ * leave the checkout. `ownFiles` are the local or retained copies, without imported lines. Returns them merged into one
+ * file, followed by each of them if there are several.
  */
 export function dotenvsToRecord(
-  { folder, lacksDotenv, envFiles: localFiles }: DotenvSource,
+  { folder, lacksDotenv }: DotenvSource,
+  ownFiles: readonly ComposeSource[],
   { referenced, envFiles }: LoadedProject,
   findPrevious: FindPrevious,
-): RecordedDotenvs {
+): InputFileJson[] {
   // Keep recorded variables too, so that a deploy from an older commit does not drop a newer variable.
   const recorded = valuesIn(findPrevious("dotenv", "")?.Text ?? "");
   const isUsed = (name: string) =>
     referenced.has(name) || recorded.has(name) || name.startsWith("COMPOSE_");
   const record = (Kind: string, sources: readonly ComposeSource[]): InputFileJson => {
     const Path = relative(folder, sources.at(-1)?.file ?? join(folder, ".env"));
-    // Take the names from the local files: `sources` also have the imported lines, whose values the cluster knows.
-    const originals = localFiles.filter((local) => sources.some(({ file }) => file === local.file));
     const defined = lacksDotenv
       ? (findPrevious(Kind, Path)?.OmittedNames ?? [])
-      : [...valuesIn(joinedText(originals)).keys()];
+      : [...valuesIn(joinedText(sources)).keys()];
     const OmittedNames = defined.filter((name) => !isUsed(name)).slice(0, variablesMax);
     const Text = onlyAssignments(joinedText(sources), isUsed);
     return { Kind, Path, Text, Owner: "", ...(OmittedNames.length > 0 && { OmittedNames }) };
   };
-  const nonEmpty = envFiles.filter(({ text }) => text !== "");
+  // An empty copy of an imported file counts, because it determines the file's precedence.
+  const nonEmpty = ownFiles.filter((own) =>
+    envFiles.some(({ file, text }) => file === own.file && text !== ""),
+  );
   const merged = record("dotenv", nonEmpty);
   const hasParts = nonEmpty.length > 1 && !nonEmpty.some(({ isFallback }) => isFallback);
-  return {
-    merged: lacksDotenv && nonEmpty.length === 0 && !merged.OmittedNames ? [] : [merged],
-    parts: hasParts ? nonEmpty.map((part) => record("dotenv-part", [part])) : [],
-  };
+  if (lacksDotenv && nonEmpty.length === 0 && !merged.OmittedNames) return [];
+  return [merged, ...(hasParts ? nonEmpty.map((part) => record("dotenv-part", [part])) : [])];
 }
 
 /**

@@ -4,14 +4,13 @@ import type { InputFileJson, StackValuesJson } from "../../../api/wire/variables
 import { field } from "../../../base/json-field.ts";
 import { configOf } from "../../export/print-config.ts";
 import type { UpContext } from "../../semantics/draft.ts";
-import { envText, valuesIn } from "../env-texts.ts";
+import { envText, isDotenvFile, valuesIn } from "../env-texts.ts";
 import {
   envFilePathsOf,
   type LoadedProject,
   type ProjectSource,
   readInputs,
 } from "../read-inputs.ts";
-import { storedNames } from "../stored-files.ts";
 
 /** Markers count up from here. They are valid port numbers, so most fields accept them. */
 const firstMarker = 61_234;
@@ -73,29 +72,30 @@ export function inferFiles(
   };
 }
 
-/** The local env files with a value that differs from the one inferred from such an old release. */
-export function differingFiles(
+/**
+ * The env files of a release from before 0.5.0, for the change guard: `files`, with the values that the release had.
+ * Values that cannot be inferred count as unchanged.
+ */
+export function withInferredValues(
   source: ProjectSource,
-  localFiles: readonly InputFileJson[],
+  files: readonly InputFileJson[],
   cluster: StackValuesJson,
   context: UpContext,
-) {
-  if (localFiles.length === 0) return [];
+): InputFileJson[] {
+  if (files.length === 0) return [];
   // Hide the local env files, so that all their values are inferred from the release.
   const readText = (path: string, isEnv: boolean) =>
     isEnv ? undefined : source.readText(path, isEnv);
-  const { files } = inferFiles({ ...source, envFiles: [], readText }, true, cluster, context);
-  const stored = storedNames(cluster);
-  return localFiles.flatMap(({ Kind, Path, Text }) => {
-    const inferred = files.find(
-      (file) => file.Kind === Kind && (Kind === "dotenv" || file.Path === Path),
+  const inferred = inferFiles({ ...source, envFiles: [], readText }, true, cluster, context).files;
+  return files.map(({ Kind, Path, Text }) => {
+    const counterpart = inferred.find((file) =>
+      isDotenvFile({ Kind }) ? isDotenvFile(file) : file.Kind === Kind && file.Path === Path,
     );
-    const old = valuesIn(inferred?.Text ?? "");
-    const names = [...valuesIn(Text)].flatMap(([name, value]) => {
-      const differs = old.has(name) && old.get(name) !== value;
-      return differs && !stored.includes(name) ? name : [];
-    });
-    return names.length === 0 ? [] : { path: Path, owner: "", names };
+    const values = valuesIn(Text);
+    const differing = [...valuesIn(counterpart?.Text ?? "")].filter(
+      ([name, value]) => values.has(name) && values.get(name) !== value,
+    );
+    return { Kind, Path, Text: `${Text}\n${envText(differing)}`, Owner: "" };
   });
 }
 

@@ -45,11 +45,12 @@ function projectInputsJson(inputs: Omit<ServiceInputs, "services">): ProjectInpu
     Shell: inputs.shell,
     Folder: inputs.folder,
     Profiles: inputs.profiles,
-    Files: inputs.files.map(({ kind, path, text, owner, omittedNames }) => ({
+    Files: inputs.files.map(({ kind, path, text, owner, lineOwners, omittedNames }) => ({
       Kind: kind,
       Path: path,
       Text: text,
       Owner: owner,
+      ...(Object.keys(lineOwners).length > 0 && { LineOwners: lineOwners }),
       ...(omittedNames.length > 0 && { OmittedNames: omittedNames }),
     })),
   };
@@ -111,6 +112,7 @@ function readProjectInputs(json: JsonObject): Omit<ServiceInputs, "services"> {
       path: file.text("Path"),
       text: file.text("Text"),
       owner: file.text("Owner"),
+      lineOwners: file.textMap("LineOwners"),
       omittedNames: readNames(file, "OmittedNames"),
     })),
   };

@@ -47,7 +47,7 @@ describe("the variables of a stack", () => {
       const bob = checkout(compose, { ".env": files[".env"].replace("hunter1", "hunter2") });
       assert.match(
         await shop.skep(`deploy ${bob} --on-undo refuse`, 1),
-        /replaces the private \.env, sent from .* and so changes PW/,
+        /takes PW.* from the private \.env, which the last deploy took from \.env of /,
       );
       await isUnchanged(ci);
     });
@@ -90,7 +90,7 @@ describe("the variables of a stack", () => {
     assert.deepEqual(shop.container("shop_db")?.env, ["NEW=1", "PW=hunter2", "ROOT_PW=hunter3"]);
     assert.match(await shop.skep(`deploy ${ann}`), /override PW, WEB_PORT of \.env.*No changes/s);
     assert.match(await shop.skep("stack history shop"), /variables: PW, ROOT_PW/);
-    assert.match(await shop.env("unset PW NEW"), /PW has its value of .env again/);
+    assert.match(await shop.env("unset PW NEW"), /PW has its value of .env of .* again/);
     await isUnchanged(ci, ann);
   });
 

@@ -39,7 +39,10 @@ describe("the stored env files of a stack", () => {
     await shop.env("set PW=hunter2");
     assert.deepEqual(shop.container()?.env, ["DB=live-db", "PW=hunter2", "URL=pg://hunter2@db"]);
     assert.match(await store(".env"), /PW keeps the value.*No service changes/s);
-    assert.match(await shop.skep("env ls -p shop"), /^DB .* \.env$/m);
+    assert.match(
+      await shop.skep("env ls -p shop"),
+      /^DB .* \.env +imported +\.env\.production of /m,
+    );
     assert.ok(shop.view.cluster()?.features.includes("env-files"));
     await isUnchanged();
   });

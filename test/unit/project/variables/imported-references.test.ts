@@ -26,6 +26,7 @@ function checkoutOf({ keys, files }: Project) {
     folder: "/p",
     folderInRepository: "",
     owner: "a checkout",
+    isTracked: () => false,
     envFiles: envFileNames.map((name) => ({ file: `/p/${name}`, text: files[name] ?? "" })),
     lacksDotenv: files[".env"] === undefined,
     shell: () => undefined,

@@ -53,21 +53,6 @@ table(
 );
 
 table(
-  "a clear",
-  (texts: ValuesJson) =>
-    editOf({ kind: "clear" }, imports(texts), [
-      { Kind: "dotenv", Path: ".env", Text: "A=2", Owner: "" },
-    ]).names.get("A"),
-  {
-    "takes an imported line out of the release": [both, { deleteFrom: "all" }],
-    "leaves the release a line that was only overridden": [
-      { "": "A=1", ".env": "B=1" },
-      { deleteFrom: "imports" },
-    ],
-  },
-);
-
-table(
   "the role of an imported file",
   ([path, known]: [string, string[]]) =>
     roleOf(

@@ -1,7 +1,8 @@
 import { noContext } from "../../../../src/project/semantics/draft.ts";
+import { valuesIn } from "../../../../src/project/variables/env-texts.ts";
 import {
-  differingFiles,
   inferFiles,
+  withInferredValues,
 } from "../../../../src/project/variables/older-versions/infer-files.ts";
 import type { ProjectSource } from "../../../../src/project/variables/read-inputs.ts";
 import { table } from "../../../support/tables.ts";
@@ -93,22 +94,26 @@ table("a missing env file of such a release", infer, {
   ],
 });
 
-const differs = (path: string) => [{ path, owner: "", names: ["A"] }];
+// The values that the release had in place of those of a local file.
+function differences(...[source, files, ...rest]: Parameters<typeof withInferredValues>) {
+  const local = valuesIn(files[0]?.Text ?? "");
+  const inferred = valuesIn(withInferredValues(source, files, ...rest)[0]?.Text ?? "");
+  return [...inferred].flatMap(([name, value]) => (local.get(name) === value ? [] : name));
+}
 
 table(
   "a checkout's env file",
-  ([Path, Text, Stored = {}]: [string, string, Record<string, string>?]) =>
-    differingFiles(
+  ([Path, Text]: [string, string]) =>
+    differences(
       sourceOf(["extends: {file: base.yml, service: s0}", "env_file: b.env"]),
       [{ Kind: Path === ".env" ? "dotenv" : "env", Path, Text, Owner: "" }],
-      { ...releaseOf([env("A: a"), env("A: b")]), Stored },
+      releaseOf([env("A: a"), env("A: b")]),
       context,
     ),
   {
     "may agree with such a release": [["b.env", "A=b\nNEW=1"], []],
-    "may differ from it": [["b.env", "A=a"], differs("b.env")],
-    "may be named by an extended file": [["a.env", "A=b"], differs("a.env")],
-    "does not count for a stored variable": [["b.env", "A=a", { A: "c" }], []],
+    "may differ from it": [["b.env", "A=a"], ["A"]],
+    "may be named by an extended file": [["a.env", "A=b"], ["A"]],
     "is not compared with a file of another kind": [[".env", "A=c"], []],
   },
 );
@@ -116,12 +121,12 @@ table(
 table(
   "a checkout's own env file, against a release without inputs,",
   ([Kind, Path, keys]: [string, string, string]) =>
-    differingFiles(
+    differences(
       sourceOf(keys),
       [{ Kind, Path, Text: "H=1", Owner: "ann" }],
       releaseOf("environment: {H: old}"),
       context,
-    ).flatMap(({ names }) => names),
+    ),
   {
     "differs as the file of a service": [["env", "here.env", "env_file: here.env"], ["H"]],
     "differs as an --env-file": [["dotenv", "prod.env", "environment: {H: $H}"], ["H"]],

@@ -66,7 +66,7 @@ table("env unset from all files", after({ kind: "unset", names: ["A"], fromFiles
 });
 
 table("clearing the variables", after({ kind: "clear" }), {
-  "removes a file's copy of an imported value": [[unmarked, file("A=9")], having({ texts: [""] })],
+  "leaves the files of the last deploy": [[unmarked, file("A=9")], having({ texts: ["A=9"] })],
 });
 
 table(

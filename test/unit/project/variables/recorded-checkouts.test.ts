@@ -31,6 +31,7 @@ function read({
     folder: "/p",
     folderInRepository: "",
     owner: "ann",
+    isTracked: () => false,
     sources: [{ file: "f.yml", text: `services:\n  a: {image: x, ${keys}}\n${rest}` }],
     envFiles: [{ file: "/p/.env", text: dotenv ?? "" }],
     lacksDotenv: dotenv === undefined,
@@ -89,18 +90,6 @@ table("the env files of a deploy", read, {
     { dotenv: "A=1", former: dotenvOf("A=1") },
     records({ Owner: "bob" }),
   ],
-  "report a colleague's value": [
-    { dotenv: "A=2", former: dotenvOf("A=1") },
-    having({ replaced: [{ path: ".env", owner: "bob", names: ["A"] }] }),
-  ],
-  "do not report one's own": [
-    { dotenv: "A=2", former: dotenvOf("A=1", "ann") },
-    having({ replaced: [] }),
-  ],
-  "do not report one that the shell overrides": [
-    { dotenv: "A=2", former: dotenvOf("A=1"), shell: { A: "3" } },
-    having({ replaced: [] }),
-  ],
   "are recorded without a huge compose file": [
     { dotenv: "A=1", rest: "#".repeat(512 * 1024) },
     having({ inputs: { Files: [{ Kind: "dotenv" }] } }),
@@ -158,36 +147,23 @@ const withEnvFile = (text: string) => ({
 });
 
 table("the owner of an env file", read, {
-  "changes with its values": [
-    withEnvFile("A=2"),
-    having({
-      replaced: [{ path: "a.env", owner: "bob", names: ["A"] }],
-      inputs: { Files: [{}, { Owner: "ann" }] },
-    }),
-  ],
+  "changes with its values": [withEnvFile("A=2"), records({ Owner: "ann" })],
   "stays with the same values": [withEnvFile("A=1"), records({ Owner: "bob" })],
-  "stays if a stored value overrides the difference": [
-    { ...withEnvFile("A=2"), stored: { A: "3" } },
-    records({ Owner: "bob" }),
+  "is recorded for each line": [
+    withEnvFile("A=1\nB=2"),
+    records({ Owner: "ann", LineOwners: { A: "bob" } }),
   ],
-  "is not asked if unknown": [
-    { dotenv: "A=2", former: dotenvOf("A=1", "") },
-    having({ replaced: [] }),
+  "is Git if that tracks the file": [
+    { ...withEnvFile("A=2"), checkout: { readText: () => "A=2", isTracked: () => true } },
+    records({ Owner: "git" }),
   ],
-  "is not asked about an unused variable": [
-    { dotenv: "B=2", former: dotenvOf("B=1") },
-    having({ replaced: [] }),
-  ],
-  "is not asked about a variable that is new": [
-    { dotenv: "A=2", former: dotenvOf("") },
-    having({ replaced: [] }),
-  ],
-  "is asked about one that the last release used": [
+  "stays Git in a checkout without git": [
     {
-      dotenv: "A=2",
-      former: [{ Kind: "compose", Path: "f.yml", Text: "$A", Owner: "" }, ...dotenvOf("")],
+      keys: "env_file: a.env",
+      former: [{ Kind: "env", Path: "a.env", Text: "A=1", Owner: "git" }],
+      checkout: { readText: () => "A=2", isTracked: () => undefined },
     },
-    having({ replaced: [{ names: ["A"] }] }),
+    records({ Owner: "git" }),
   ],
   "is found after the compose file has moved": [
     { former, keys: "env_file: ../a.env", checkout: { folderInRepository: "sub" } },

@@ -1,10 +1,7 @@
 import { noContext } from "../../../../../src/project/semantics/draft.ts";
 import { readCheckout } from "../../../../../src/project/variables/read-checkout.ts";
 import { secretVersions } from "../../../../../src/project/variables/recorded/build-records.ts";
-import {
-  changedComposeFiles,
-  changedVariableSources,
-} from "../../../../../src/project/variables/recorded/changed-sources.ts";
+import { changedComposeFiles } from "../../../../../src/project/variables/recorded/changed-sources.ts";
 import type { InputGroups } from "../../../../../src/project/variables/recorded/input-groups.ts";
 import { pendingVariables } from "../../../../../src/project/variables/recorded/pending.ts";
 import { table } from "../../../../support/tables.ts";
@@ -29,6 +26,7 @@ function read({ shell = {}, stored = {}, envFile: [path, text] = [".env", ""] }:
     folder: "/p",
     folderInRepository: "",
     owner: "me",
+    isTracked: () => false,
     lacksDotenv: false,
     envFiles: [{ file: `/p/${path}`, text: `TAG=1\nKEY=k\n${text}` }],
     shell: (name: string) => shell[name],
@@ -41,45 +39,6 @@ function read({ shell = {}, stored = {}, envFile: [path, text] = [".env", ""] }:
 function groupsOf(deployed: Sources): InputGroups {
   return [{ services, inputs: read(deployed).inputs }];
 }
-
-table(
-  "the guard, of the sources of variables,",
-  ([last, now, deployed = services]: [Sources, Sources, string[]?]) =>
-    changedVariableSources({ reading: read(now), groups: groupsOf(last) }, deployed, () => false)
-      .map(({ text }) => text)
-      .join(),
-  {
-    "names a forgotten env file": [
-      [{ envFile: ["prod.env", "DB=a"] }, { envFile: [".env", "DB=b"] }],
-      /^takes DB from \.env, which the last deploy took from prod\.env/,
-    ],
-    "names a variable that only CI has": [[{ shell: { DB: "a" } }, {}], /^has no value for DB/],
-    "names a shell that overrides a file": [
-      [{ envFile: [".env", "DB=a"] }, { shell: { DB: "b" } }],
-      /^takes DB from the shell/,
-    ],
-    "passes an edited file": [[{ envFile: [".env", "DB=a"] }, { envFile: [".env", "DB=b"] }], ""],
-    "passes a new value from the shell": [[{ shell: { TAG: "2" } }, { shell: { TAG: "3" } }], ""],
-    "passes a shell that overrides no value": [[{}, { shell: { DB: "a" } }], ""],
-    "passes the same value from elsewhere": [
-      [{ shell: { DB: "a" } }, { envFile: [".env", "DB=a"] }],
-      "",
-    ],
-    "passes what `skep env` has stored since": [
-      [{ shell: { DB: "a" } }, { stored: { DB: "b" } }],
-      "",
-    ],
-    "passes a variable of a service that is left out": [
-      [{ shell: { TAG: "2" } }, {}, ["s_api"]],
-      "",
-    ],
-    "passes a build's token": [[{ shell: { KEY: "token" } }, {}], ""],
-    "passes temporary files": [
-      [{ envFile: ["../t1", "DB=a"] }, { envFile: ["../t2", "DB=b"] }],
-      "",
-    ],
-  },
-);
 
 table(
   "the guard, of compose files,",

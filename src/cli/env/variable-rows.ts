@@ -1,0 +1,64 @@
+import type { StoredJson, VariableJson } from "../../api/wire/variables.ts";
+import { byText, groupBy } from "../../base/lists.ts";
+import type { RunningVariable } from "../../project/variables/recorded/running-variables.ts";
+
+/** What `skep env ls` knows about a stack. Only users who may deploy it can read more than `variables`. */
+export interface StackVariables {
+  readonly variables: readonly VariableJson[];
+  readonly stored?: StoredJson;
+  readonly running?: readonly RunningVariable[];
+  /** By variable: the services that do not yet run with its stored value. */
+  readonly pending?: ReadonlyMap<string, readonly string[]>;
+}
+
+export interface VariableRow {
+  readonly name: string;
+  /** Undefined if the store has no value for it. */
+  readonly variable: VariableJson | undefined;
+  /** What `skep env` last did to it: "set", "imported", "reset" or "removed". */
+  readonly stored: string;
+  readonly source: string;
+  readonly overrides: string;
+  readonly pending: readonly string[];
+}
+
+/** One row for each variable that is stored, running or pending, sorted by name. */
+export function variableRows({
+  variables,
+  stored,
+  running = [],
+  pending,
+}: StackVariables): VariableRow[] {
+  const marks = new Map(Object.entries(stored?.Imports?.Marks ?? {}));
+  const usesByName = groupBy(running, ({ name }) => name);
+  const names = new Set([
+    ...variables.map(({ Name }) => Name),
+    ...marks.keys(),
+    ...usesByName.keys(),
+    ...(pending?.keys() ?? []),
+  ]);
+  return [...names].sort(byText).map((name) => {
+    const variable = variables.find(({ Name }) => Name === name);
+    const uses = usesByName.get(name) ?? [];
+    const isSet = stored ? Object.hasOwn(stored.Stored, name) : variable?.Files === undefined;
+    return {
+      name,
+      variable,
+      stored: marks.get(name) ?? (variable ? (isSet ? "set" : "imported") : ""),
+      source: sourceText(uses),
+      overrides: [...new Set(uses.flatMap(({ sources }) => sources.slice(1)))].join(", "),
+      pending: pending?.get(name) ?? [],
+    };
+  });
+}
+
+// Names the services only if they take the variable from different sources.
+function sourceText(uses: readonly RunningVariable[]): string {
+  const bySource = [...groupBy(uses, ({ sources }) => sources[0] ?? "")];
+  return bySource
+    .map(([source, sameSource]) => {
+      const users = new Set(sameSource.map(({ name, service }) => service ?? `\${${name}}`));
+      return bySource.length > 1 ? `${source} (${[...users].join(", ")})` : source;
+    })
+    .join("; ");
+}

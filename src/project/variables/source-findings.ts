@@ -1,0 +1,110 @@
+import type { ReleaseJson } from "../../api/wire/release.ts";
+import { groupBy } from "../../base/lists.ts";
+import { type Checkout, isCiCheckout, isSender, senderOfRelease } from "../checkout/checkout.ts";
+import { abbreviateNames, type Finding, flagsText } from "../undo-checks/finding.ts";
+import { sourceTitle, type VariableSource } from "./sources.ts";
+
+/** A variable whose value a deploy would add, change or remove. A side without a value has no source. */
+export interface VariableChange {
+  readonly name: string;
+  readonly from: VariableSource | undefined;
+  readonly to: VariableSource | undefined;
+  /** Whether the new source already supplies other running variables. */
+  readonly isKnownSource: boolean;
+  /** Whether the line is missing from this checkout's private copy of the file that supplied it. */
+  readonly isLineMissing: boolean;
+  /** The `--env-file`s of the last deploy, if this deploy reads others, and so no longer finds the old value. */
+  readonly previousEnvFiles: readonly string[] | undefined;
+}
+
+/** The checkout that deploys. */
+export interface Deployer {
+  /** Whether a recorded checkout name refers to it. */
+  is(checkout: string): boolean;
+  /** Whether all of the stack's releases came from it. */
+  readonly isOnlyOne: boolean;
+  /** Whether the current release came from it. */
+  readonly wasLast: boolean;
+}
+
+/** Describes the checkout that deploys. CI has a new checkout for every run, so all of its checkouts count as one. */
+export function deployerOf(
+  checkout: Pick<Checkout, "name" | "repoRoot">,
+  releases: readonly Pick<ReleaseJson, "Place" | "State">[],
+): Deployer {
+  const is = (name: string) =>
+    name !== "" &&
+    (isSender(checkout, name) || (isCiCheckout(name) && isCiCheckout(checkout.name)));
+  const current = releases.find(({ State }) => State === "deployed");
+  return {
+    is,
+    isOnlyOne: releases.every(({ Place }) => !Place || is(senderOfRelease(Place))),
+    wasLast: is(senderOfRelease(current?.Place)),
+  };
+}
+
+/** Why the guard reports a change: the deploy lacks an input of the last one, or a personal source takes over. */
+export type Cause = "missing-shell" | "other-env-files" | "shell" | "private-file";
+
+/** The guard's rule for variables: a change is reported if the source changes too, unless Git or the store decides it. */
+export function causeOf(change: VariableChange, deployer: Deployer): Cause | undefined {
+  const { from, to, isKnownSource, isLineMissing, previousEnvFiles } = change;
+  if (to?.kind === "store") return undefined;
+  if (from?.kind === "shell") return to?.kind === "shell" ? undefined : "missing-shell";
+  const isExpected = from === undefined && (isKnownSource || deployer.isOnlyOne);
+  if (to?.kind === "shell") return isExpected ? undefined : "shell";
+  if (previousEnvFiles) return "other-env-files";
+  const isOwn = (source: VariableSource | undefined) =>
+    source?.kind === "private" && deployer.is(source.checkout);
+  if (isExpected || deployer.isOnlyOne || isOwn(from)) return undefined;
+  return isOwn(to) || isLineMissing ? "private-file" : undefined;
+}
+
+/** One finding for each group of changes with the same cause and sources. */
+export function variableFindings(
+  stack: string,
+  changes: readonly (VariableChange & { readonly cause: Cause })[],
+): Finding[] {
+  const groups = groupBy(changes, ({ cause, from, to }) => JSON.stringify([cause, from, to]));
+  return [...groups.values()].flatMap(([first, ...rest]): Finding | [] => {
+    if (first === undefined) return [];
+    const names = [...new Set([first, ...rest].map(({ name }) => name))];
+    return {
+      kind: first.cause === "private-file" ? "variable" : "sources",
+      text: `${summaryOf(first, names)}; ${adviceOf(stack, first, names)}`,
+    };
+  });
+}
+
+function summaryOf({ from, to }: VariableChange, names: readonly string[]): string {
+  const list = abbreviateNames(names);
+  const origin = from && `, which the last deploy took from ${sourceTitle(from)}`;
+  if (to === undefined) return `has no value for ${list}${origin}`;
+  const source = to.kind === "private" ? `the private ${to.path}` : sourceTitle(to);
+  return origin ? `takes ${list} from ${source}${origin}` : `adds ${list} from ${source}`;
+}
+
+function adviceOf(
+  stack: string,
+  {
+    cause,
+    from,
+    to,
+    isLineMissing,
+    previousEnvFiles = [],
+  }: VariableChange & { readonly cause: Cause },
+  names: readonly string[],
+): string {
+  switch (cause) {
+    case "missing-shell":
+      return `set it in the shell again, or store it with \`skep env set -p ${stack} ${names[0]}\``;
+    case "shell":
+      return `to do as before, run \`unset ${names.join(" ")}\``;
+    case "other-env-files":
+      return `to do as before, give ${flagsText("--env-file", previousEnvFiles)}`;
+    case "private-file": {
+      const file = isLineMissing ? from : to;
+      return `to keep what runs, move your ${file?.kind === "private" ? file.path : "file"} away`;
+    }
+  }
+}
