@@ -22,6 +22,16 @@ describe("the commands of a team in the simulator", function () {
     );
   });
 
+  it("let no value or access rule reach or leave production unnoticed", async () => {
+    await simulate(
+      ["--sources", "--seeds", "20", "--steps", "10"],
+      [
+        ...["import", "hotfix", "added value", "refusal", "clear", "rollback", "held migration"],
+        ...["correct", "split at the comma", "misspelled option", "misspelled key"],
+      ],
+    );
+  });
+
   it("avoid the known faults of partial changes", async () => {
     await simulate(["--example", "all"], ["partial deploy"]);
   });

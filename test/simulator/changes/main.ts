@@ -8,6 +8,7 @@ import { drawIncident } from "./incidents/scenario.ts";
 import { drawOutage } from "./outages/scenario.ts";
 import { examples } from "./partial/examples.ts";
 import { drawPartialScenario } from "./partial/scenario.ts";
+import { drawSourcesScenario } from "./sources/scenario.ts";
 
 // Runs seeds, and prints each failure with the commands of its shortest form.
 
@@ -17,6 +18,7 @@ const { SimGround } = await import("./ground.ts");
 const { IncidentPlay } = await import("./incidents/play.ts");
 const { OutagePlay } = await import("./outages/play.ts");
 const { PartialPlay } = await import("./partial/play.ts");
+const { SourcesPlay } = await import("./sources/play.ts");
 const { values } = parseArgs({
   options: {
     from: { type: "string", default: "1" },
@@ -25,6 +27,7 @@ const { values } = parseArgs({
     incidents: { type: "boolean" },
     outages: { type: "boolean" },
     partial: { type: "boolean" },
+    sources: { type: "boolean" },
     example: { type: "string" },
     story: { type: "boolean" },
     "no-shrink": { type: "boolean" },
@@ -52,6 +55,7 @@ async function runSeed(seed: number): Promise<boolean> {
     return (await runOutage()) && hasPassed;
   }
   if (values.partial) return runScenario(title, drawPartialScenario(seed, length), PartialPlay);
+  if (values.sources) return runScenario(title, drawSourcesScenario(seed, length), SourcesPlay);
   return runScenario(title, drawScenario(seed, length), Play);
 }
 

@@ -1,0 +1,150 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { runCommand } from "../../../src/base/command.ts";
+import { TestCluster } from "../../support/cluster/test-cluster.ts";
+import { DeployProject } from "../../support/projects/deploy-project.ts";
+import { releasedBuild } from "../../support/released/released-build.ts";
+
+const idle = `image: skep-test, command: [sh, -c, "trap exit TERM; sleep 1000 & wait"], deploy: { update_config: { monitor: 100ms } }`;
+const inCi = { CI: "true" };
+
+function compose(stack: string, migration?: string): string {
+  const job = `migrate: { image: skep-test, command: [echo, "${migration}"], env_file: .env, deploy: { mode: replicated-job } }`;
+  const waits = migration
+    ? ", depends_on: { migrate: { condition: service_completed_successfully } }"
+    : "";
+  return `name: ${stack}
+x-skep-on-undo: refuse
+services:
+  web: { ${idle}, env_file: [defaults.env, .env]${waits} }
+  ${migration ? job : ""}
+`;
+}
+
+describe("the sources of variables", function () {
+  this.timeout(600_000);
+  let cluster: TestCluster;
+
+  async function clone(
+    folder: string,
+    composeText: string,
+    dotenv?: string,
+  ): Promise<DeployProject> {
+    const files = {
+      "compose.yaml": composeText,
+      "defaults.env": "LEVEL=info\n",
+      ".gitignore": ".env\n",
+    };
+    const project = new DeployProject(cluster.first, folder, {
+      ...files,
+      ...(dotenv && { ".env": dotenv }),
+    });
+    await runCommand("sh", ["-ec", "git init -q; git add -A"], { cwd: project.folder });
+    return project;
+  }
+  const environmentOf = async (project: DeployProject) =>
+    (await project.skep("service exec web env"))
+      .match(/^(DB|DEBUG|SKIP_LOGIN|SIGNUPS)=.*/gm)
+      ?.sort();
+  const sourcesOf = (project: DeployProject) =>
+    project.skep("env ls --format {{.Name}}={{.Source}}");
+
+  before(async () => {
+    cluster = await TestCluster.create({ managers: 1, images: [{}] });
+  });
+  after(async () => await cluster?.destroy());
+
+  it("stop a development .env that adds to the imported one, and show it once it is accepted", async () => {
+    const owner = await clone("owner", compose("hotfix"), "DB=live\n");
+    await owner.skep("env import .env");
+    await (await clone("run1", compose("hotfix"))).skep("deploy", 0, inCi);
+    const laptop = await clone("laptop", compose("hotfix"), "DB=dev\nDEBUG=1\nSKIP_LOGIN=1\n");
+    assert.match(
+      await laptop.skep("deploy", 1, { CI: "" }),
+      /adds DEBUG, SKIP_LOGIN from the private \.env/,
+    );
+    assert.deepEqual(await environmentOf(owner), ["DB=live"]);
+
+    await laptop.skep("deploy --on-undo warn", 0, { CI: "" });
+    assert.match(
+      await (await clone("run2", compose("hotfix"))).skep("deploy", 0, inCi),
+      /No changes/,
+    );
+    assert.match(
+      await sourcesOf(owner),
+      /^DB=the imported \.env\nDEBUG=\.env of .*laptop\nLEVEL=defaults\.env in Git\nSKIP_LOGIN=\.env of .*laptop\n$/,
+    );
+    await owner.skep("env unset DEBUG SKIP_LOGIN");
+    assert.deepEqual(await environmentOf(owner), ["DB=live"]);
+  });
+
+  it("change after a rollback without running the older migration", async () => {
+    const app = await clone("migrated", compose("migrated", "schema 1"), "DB=live\n");
+    const lastRun = async () =>
+      (await app.tasks())
+        .filter(({ Spec }) => Spec.ContainerSpec?.Args?.[0] === "echo")
+        .sort((a, b) => Date.parse(b.CreatedAt) - Date.parse(a.CreatedAt))[0];
+    await app.skep("deploy");
+    app.write({ "compose.yaml": compose("migrated", "schema 2") });
+    await app.skep("deploy");
+    const secondMigration = (await lastRun())?.ID;
+    await app.skep("rollback");
+    for (const value of ["off", "few"])
+      assert.match(
+        await app.skep(`env set SIGNUPS=${value}`),
+        /migrated_migrate last ran as another version/,
+      );
+    assert.deepEqual(await environmentOf(app), ["DB=live", "SIGNUPS=few"]);
+    assert.equal((await lastRun())?.ID, secondMigration);
+
+    // A rollback of variables alone keeps the version.
+    await app.skep("deploy");
+    await app.skep("env set SIGNUPS=on");
+    await app.skep("rollback");
+    await app.skep("env set SIGNUPS=all");
+    assert.ok((await lastRun())?.Spec.ContainerSpec?.Env?.includes("SIGNUPS=all"));
+  });
+
+  it("fall back to the files of the last deploy when the store is cleared", async () => {
+    const app = await clone("cleared", compose("cleared"), "DB=first\n");
+    await app.skep("deploy");
+    app.write({ "production.env": "DB=second\nSIGNUPS=off\n" });
+    await app.skep("env import production.env --as .env");
+    await app.skep("deploy");
+    assert.deepEqual(await environmentOf(app), ["DB=second", "SIGNUPS=off"]);
+    assert.match(await app.skep("env unset --all"), /\.env of .* supplies DB again.*has SIGNUPS/s);
+    assert.deepEqual(await environmentOf(app), ["DB=first"]);
+  });
+
+  it("stay in place when the store is cleared and no deploy had the file", async () => {
+    const owner = await clone("importer", compose("imported"), "DB=live\n");
+    await owner.skep("env import .env");
+    await (await clone("run3", compose("imported"))).skep("deploy", 0, inCi);
+    assert.match(
+      await owner.skep("env unset --all"),
+      /the last deploy had no \.env to fall back on/,
+    );
+    assert.deepEqual(await environmentOf(owner), ["DB=live"]);
+  });
+
+  it("need no question or restart for a stack that the client of 0.7.0 has deployed", async () => {
+    const skep = join(await releasedBuild("0.7.0"), "bin/skep");
+    const owner = await clone("older", compose("older", "schema 1"), "DB=live\nSIGNUPS=on\n");
+    const older = (...words: string[]) =>
+      runCommand(skep, ["-H", `unix://${cluster.first.socket}`, ...words], { cwd: owner.folder });
+    await older("env", "import", ".env");
+    owner.write({ ".env": "DB=dev\nDEBUG=0\n" });
+    await older("deploy");
+    const ci = await clone("run4", compose("older", "schema 1"));
+    for (const [project, shell] of [
+      [ci, inCi],
+      [owner, {}],
+      [ci, inCi],
+    ] as const) {
+      const output = await project.skep("deploy", 0, shell);
+      assert.match(output, /No changes/);
+      assert.doesNotMatch(output, /WARNING/);
+    }
+    assert.match((await older("deploy")).stdout, /No changes/);
+  });
+});

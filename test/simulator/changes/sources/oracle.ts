@@ -1,0 +1,66 @@
+import assert from "node:assert/strict";
+import type { Values } from "../../../support/changes/project.ts";
+import { accessRule, type SourcesAction } from "./scenario.ts";
+
+// Each value begins with its origin: "git", "live" (production's `.env`), "set", "dev" (a colleague's `.env`) or "shell".
+
+export interface Production {
+  readonly env: Values;
+  /** The route of the web service with its options, or "". */
+  readonly route: string;
+  /** The version of each run of the migration, oldest first. */
+  readonly migrations: readonly string[];
+}
+
+/** What a command has asked for and printed. */
+export interface Request {
+  readonly kind: SourcesAction["kind"];
+  /** Whether it asks for this value of a variable. Undefined is its removal. */
+  asksFor(name: string, value: string | undefined): boolean;
+  readonly warnings: readonly string[];
+}
+
+/** No value reaches or leaves production unless the user asked for it or was told. */
+export function checkValues(before: Production, after: Production, request: Request): void {
+  for (const name of Object.keys({ ...before.env, ...after.env })) {
+    const value = after.env[name];
+    if (value === before.env[name] || request.asksFor(name, value)) continue;
+    assert.ok(
+      request.warnings.some((text) => new RegExp(`\\b${name}\\b`).test(text)),
+      `a value has ${value ? "reached" : "left"} production unasked: ${name}=${value ?? before.env[name]}`,
+    );
+  }
+}
+
+/** The route has its access rule, as every commit has written it, and leaves only with a warning. */
+export function checkRoute(before: Production, after: Production, { warnings }: Request): void {
+  assert.ok(
+    after.route === "" || after.route.includes(accessRule),
+    `the site is public: ${after.route}`,
+  );
+  if (before.route !== "" && after.route === "")
+    assert.match(warnings.join(), /site\.test/, "the route has left without a warning");
+}
+
+/** `skep env` runs the migration only in the version of its last run. */
+export function checkMigrations(before: Production, after: Production, { kind }: Request): void {
+  if (!["set", "unset", "clear", "import"].includes(kind)) return;
+  assert.equal(after.migrations.at(-1), before.migrations.at(-1), "another version has migrated");
+}
+
+/** `skep env ls` shows each running variable with a source from which its value can have come. */
+export function checkListing({ env }: Production, sources: Values): void {
+  const patterns: Record<string, RegExp> = {
+    git: /^defaults\.env in Git$/,
+    live: /^the imported \.env$|^\.env of .*owner$/,
+    set: /^the store$/,
+    dev: /^\.env of .*colleague$/,
+    shell: /^the shell$/,
+  };
+  for (const [name, value] of Object.entries(env))
+    assert.match(
+      sources[name] ?? "",
+      patterns[value.replace(/-.*/, "")] ?? /^never$/,
+      `env ls has a wrong source: ${name}=${value} from "${sources[name]}"`,
+    );
+}
