@@ -1,12 +1,12 @@
 import { posix } from "node:path";
-import { engineOf, exclusiveDirectoryOf, isDatabaseService } from "../api/syntax/database.ts";
 import { programOf } from "../api/syntax/image-program.ts";
 import { serviceLabels } from "../api/syntax/service-labels.ts";
 import { anySlot, isWithin } from "../api/syntax/storage-path.ts";
 import type { Mount } from "../gen/skep/Mount.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
-import { databaseTraitsOf } from "./database.ts";
+import { databaseOf } from "./database.ts";
+import { databaseTraitsOf } from "./database-traits.ts";
 import type { TaskStorageSpec } from "./handover/storages.ts";
 import {
   hasStorageMounts,
@@ -73,9 +73,9 @@ export function pathOfSlot({ path }: DatabaseFiles, slot: number): string {
 }
 
 function findFiles(task: TaskStorageSpec): DatabaseFiles | undefined {
-  const traits = databaseTraitsOf({ task: task.spec, annotations: task.serviceAnnotations });
-  const template = isDatabaseService(traits) ? exclusiveDirectoryOf(traits) : undefined;
-  if (template === undefined) return undefined;
+  const spec = { task: task.spec, annotations: task.serviceAnnotations };
+  const { directory: template, isExclusive, engine, hasStandardFiles } = databaseOf(spec);
+  if (!isExclusive) return undefined;
   const isDirectoryPerTask = /\.Task\.(ID|Name)/.test(template);
   if (isDirectoryPerTask) return undefined;
   const expand = templateExpanderOf(task);
@@ -87,17 +87,17 @@ function findFiles(task: TaskStorageSpec): DatabaseFiles | undefined {
   const storage = storagesOf(task).find((storage) => storage.mount === mount);
   if (!mount || !storage || isPerTask(mount)) return undefined;
   if (volumePolicyOf(mount.volume?.labels ?? {}) === "cache") return undefined;
+  const traits = databaseTraitsOf(spec);
   const program = programOf(traits.image, traits.stack);
   const stackPrefix = traits.stack ? `${traits.stack}_` : "";
   const shortName = task.serviceAnnotations?.name.slice(stackPrefix.length);
-  const engine = engineOf(traits);
   return {
     path: posix.join(storage.location, posix.relative(targetOf(mount), directory)),
     mount,
     signatures: [
       `${program} runs ${traits.command.join(" ")}`,
       `${program} named ${shortName}`,
-      ...(engine ? [engine] : []),
+      ...(hasStandardFiles ? [engine] : []),
     ],
   };
 }

@@ -1,25 +1,41 @@
 import {
-  type DatabaseTraits,
+  classifyDatabase,
+  type DatabaseClassification,
   databaseLabel,
   databaseLabelIn,
-  dataDirectoriesOf,
-  isDatabaseService,
+  haveSameDatabaseInputs,
+  notADatabase,
 } from "../api/syntax/database.ts";
-import { stackLabel } from "../api/syntax/stack-label.ts";
-import type { Mount } from "../gen/skep/Mount.ts";
+import { unrecordedDatabaseOf } from "../api/syntax/older-versions/unrecorded-database.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import { invalid } from "./common-checks.ts";
-import { targetOf } from "./mounts/managed-paths.ts";
-import { isJob } from "./service-mode.ts";
+import { type ClassifiableSpec, databaseTraitsOf } from "./database-traits.ts";
 
-/** Whether the spec describes a database server, according to the heuristics of `isDatabaseService`. */
-export function isDatabase(spec: ServiceSpec | null): boolean {
-  return spec !== null && isDatabaseService(traitsOf(spec));
+/** The classification that the spec got when it was accepted. */
+export function databaseOf(spec: ClassifiableSpec | null): DatabaseClassification {
+  if (spec === null) return notADatabase;
+  return spec.task?.database ?? unrecordedDatabaseOf(databaseTraitsOf(spec));
 }
 
-/** Whether the service is a database that stores its data in this mount. */
-export function isDatabaseMount(spec: ServiceSpec, mount: Mount): boolean {
-  return isDatabase(spec) && dataDirectoriesOf(traitsOf(spec)).includes(targetOf(mount));
+export function isDatabase(spec: ServiceSpec | null): boolean {
+  return databaseOf(spec).isDatabase;
+}
+
+/**
+ * Records the classification of a requested spec, in place of any that it has. It keeps that of the first of the
+ * `accepted` specs with the same inputs, so a version of Skep with other heuristics does not reclassify a service.
+ */
+export function withDatabaseClassification(
+  spec: ServiceSpec,
+  ...accepted: readonly (ServiceSpec | null | undefined)[]
+): ServiceSpec {
+  if (!spec.task) return spec;
+  const traits = databaseTraitsOf(spec);
+  const same = accepted.find(
+    (other) => other && haveSameDatabaseInputs(traits, databaseTraitsOf(other)),
+  );
+  const database = same ? databaseOf(same) : classifyDatabase(traits);
+  return { ...spec, task: { ...spec.task, database, _database: "database" } };
 }
 
 /** Throws INVALID_ARGUMENT for a value other than "true" and "false". */
@@ -28,31 +44,4 @@ export function checkDatabaseLabel({ annotations, task }: ServiceSpec): void {
     if (value !== undefined && value !== "true" && value !== "false")
       throw invalid(`value "${value}" (label ${databaseLabel})`, "use true or false");
   }
-}
-
-function traitsOf(spec: ServiceSpec): DatabaseTraits {
-  return { ...databaseTraitsOf(spec), isJob: isJob({ spec }) };
-}
-
-/** Extracts the fields used to detect a database. Assumes that the service or task is not a job. */
-export function databaseTraitsOf(spec: Pick<ServiceSpec, "task" | "annotations">): DatabaseTraits {
-  const {
-    image = "",
-    command = [],
-    args = [],
-    env = [],
-    mounts = [],
-    labels,
-  } = spec.task?.container ?? {};
-  return {
-    stack: spec.annotations?.labels[stackLabel] ?? "",
-    image,
-    labels: { ...labels, ...spec.annotations?.labels },
-    command: [...command, ...args],
-    env,
-    writablePaths: mounts
-      .filter(({ type, readOnly }) => type !== "TMPFS" && !readOnly)
-      .map(targetOf),
-    isJob: false,
-  };
 }

@@ -64,6 +64,7 @@ const rules: Record<string, Rule> = {
   "Service.revisionHistory": {
     ifLost: "the history starts again from the current and previous spec",
   },
+  "TaskSpec.database": { ifLost: "the service is classified as by 0.7.0" },
   "Service.specHistory": { ifLost: "the previous spec counts as stable, as with 0.6.0" },
   "ReleaseStep.keepsTasks": { ifLost: "a diff does not say so, as with 0.5.0" },
   "Service.failingRoutes": { ifLost: "the problem is shown again after further errors" },

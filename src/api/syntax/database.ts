@@ -1,5 +1,6 @@
 import { posix } from "node:path";
 import { programOf } from "./image-program.ts";
+import { shortReference } from "./image-reference.ts";
 import type { Labels } from "./service-labels.ts";
 import { isWithin } from "./storage-path.ts";
 
@@ -18,8 +19,33 @@ export interface DatabaseTraits {
   readonly env: readonly string[];
   /** The targets of writable volumes and bind mounts. */
   readonly writablePaths: readonly string[];
+  /** The targets of all mounts except anonymous volumes. */
+  readonly explicitPaths: readonly string[];
   readonly isJob: boolean;
 }
+
+/** The result of `classifyDatabase`. The protobuf message of the same name stores it, and describes its fields. */
+export interface DatabaseClassification {
+  readonly isDatabase: boolean;
+  readonly engine: string;
+  readonly directory: string;
+  readonly isDirectoryExplicit: boolean;
+  readonly dataMounts: string[];
+  readonly isExclusive: boolean;
+  readonly hasStandardFiles: boolean;
+  readonly usesAnonymousVolume: boolean;
+}
+
+export const notADatabase: DatabaseClassification = {
+  isDatabase: false,
+  engine: "",
+  directory: "",
+  isDirectoryExplicit: false,
+  dataMounts: [],
+  isExclusive: false,
+  hasStandardFiles: false,
+  usesAnonymousVolume: false,
+};
 
 /** Turns a whitespace-separated list of patterns into a regex alternation. */
 const anyOf = (words: string) => `(${words.trim().split(/\s+/).join("|")})`;
@@ -38,6 +64,7 @@ const edition = anyOf(`
 const serverImage = new RegExp(`^(cp-)?${server}(-${edition})*(-?[\\d.]+)?$`);
 /** A name such as "acme-redis" may also be an application's, so it counts only with a data directory. */
 const derivedImage = new RegExp(`(^|[-_.])${server}`);
+const serverName = new RegExp(`(?<=^|[-_./])${server}`);
 /** Images of tools that work with a database, but are not one. */
 const toolImage =
   /export|backup|dump|admin|express|commander|insight|postgrest|[-_](ui|cli|client|proxy|app)$/;
@@ -73,8 +100,63 @@ const engines = {
   redis: /^(redis|valkey|keydb)/,
 };
 
-/** Whether a service is a stateful server whose data format depends on its version. */
-export function isDatabaseService(traits: DatabaseTraits): boolean {
+/**
+ * Decides whether a service is a database: a stateful server whose data format depends on its version. The leader stores
+ * the result with each spec that it accepts, so code that acts on a stored service must read that record instead.
+ */
+export function classifyDatabase(traits: DatabaseTraits): DatabaseClassification {
+  if (!isDatabaseService(traits)) return notADatabase;
+  const setting = directoryFlag.exec(traits.command.join(" "))?.[1] ?? directoryInEnv(traits);
+  const hasShellExpansion = /[$`]/.test(setting ?? "");
+  const explicit = setting === undefined || hasShellExpansion ? "" : posix.resolve(setting);
+  const knownMounts = dataDirectoriesOf(traits);
+  const directory = setting === undefined ? (longestOf(knownMounts) ?? "") : explicit;
+  const enclosesDirectory = (path: string) => explicit !== "" && isWithin(explicit, path);
+  const enclosingMount = longestOf(traits.writablePaths.filter(enclosesDirectory)) ?? [];
+  const dataMounts = [...new Set(knownMounts.concat(enclosingMount))];
+  // RabbitMQ has a subfolder for each hostname.
+  const isSharedByDesign = explicit === "" && imageNameOf(traits).includes("rabbitmq");
+  const hasExplicitMount = traits.explicitPaths.some(
+    (path) => dataMounts.includes(path) || enclosesDirectory(path),
+  );
+  const standardEngine = standardEngineOf(traits);
+  return {
+    isDatabase: true,
+    engine: standardEngine ?? likelyEngineOf(traits, dataMounts),
+    directory,
+    isDirectoryExplicit: explicit !== "",
+    dataMounts,
+    isExclusive: directory !== "" && !isSharedByDesign,
+    hasStandardFiles: standardEngine !== undefined,
+    usesAnonymousVolume: !hasExplicitMount && !disablesPersistence(traits),
+  };
+}
+
+/**
+ * Whether two specs agree in all inputs of `classifyDatabase`, so that one keeps the classification of the other. An
+ * image's digest is not an input, because a restart may resolve the tag again.
+ */
+export function haveSameDatabaseInputs(a: DatabaseTraits, b: DatabaseTraits): boolean {
+  const inputsOf = (traits: DatabaseTraits) =>
+    JSON.stringify([
+      traits.stack,
+      shortReference(traits.image.replace(/@.*/, "")),
+      databaseLabelIn(traits.labels),
+      traits.command,
+      traits.env.filter((variable) => directoryVariable.test(variable)).sort(),
+      traits.writablePaths.toSorted(),
+      traits.explicitPaths.toSorted(),
+      traits.isJob,
+    ]);
+  return inputsOf(a) === inputsOf(b);
+}
+
+/** The command as one line. Empty arguments are quoted, so that `--save ""` can be recognized. */
+export function commandLineOf({ command }: DatabaseTraits): string {
+  return command.map((word) => word || '""').join(" ");
+}
+
+function isDatabaseService(traits: DatabaseTraits): boolean {
   const label = databaseLabelIn(traits.labels);
   if (label === "true" || label === "false") return label === "true";
   if (traits.isJob) return false;
@@ -90,8 +172,7 @@ export function isDatabaseService(traits: DatabaseTraits): boolean {
     programs.some((program) => clientProgram.test(program)) ||
     idleProgram.test(programs.at(-1) ?? "");
   if (isClient && !startsServer) return false;
-  // Turns "mssql/server" into "mssql-server", because only the last path segment is matched.
-  const image = traits.image.replace(/\/server(?=$|[:@])/, "-server");
+  const image = withServerSuffix(traits.image);
   const name = programOf(image, traits.stack);
   if (serverImage.test(name) || serverImage.test(programOf(image, ""))) return true;
   if (toolImage.test(name)) return false;
@@ -109,39 +190,62 @@ export function dataDirectoriesOf({ writablePaths, env, labels }: DatabaseTraits
   return known.length === 0 && databaseLabelIn(labels) === "true" ? paths : known;
 }
 
-/** The data directory that only one server may open at a time. Undefined if it is unknown or differs per task. */
-export function exclusiveDirectoryOf(traits: DatabaseTraits): string | undefined {
-  const setting = directoryFlag.exec(traits.command.join(" "))?.[1] ?? directoryInEnv(traits);
-  if (setting !== undefined) {
-    const hasShellExpansion = /[$`]/.test(setting);
-    return hasShellExpansion ? undefined : posix.resolve(setting);
-  }
-  // RabbitMQ has a subfolder for each hostname.
-  if (programOf(traits.image, traits.stack).includes("rabbitmq")) return undefined;
-  const [longestPath] = dataDirectoriesOf(traits).sort((a, b) => b.length - a.length);
-  return longestPath;
-}
-
 /** The engine family, whose servers share data file names. Undefined unless the service clearly runs such a server. */
-export function engineOf({ image, stack, command }: DatabaseTraits): string | undefined {
+function standardEngineOf(traits: DatabaseTraits): string | undefined {
+  const { command } = traits;
   const programs = programsIn(command).filter((program) => !/entrypoint/.test(program));
-  const imageName = programOf(image, stack);
+  const imageName = imageNameOf(traits);
   const name =
     programs.length === 0 && serverImage.test(imageName)
       ? imageName
       : programs.find((program) => serverProgram.test(program));
-  const [engine] = Object.entries(engines).find(([, pattern]) => pattern.test(name ?? "")) ?? [];
+  const engine = familyOf(name ?? "");
   const mayNameOtherFiles = engine === "redis" && /\.conf|sentinel|dbfilename/.test(command.join());
   return mayNameOtherFiles ? undefined : engine;
+}
+
+/** The engine that the command, the image or a data directory is named after, or "". */
+function likelyEngineOf(traits: DatabaseTraits, dataMounts: readonly string[]): string {
+  const programs = programsIn(traits.command).filter((program) => serverProgram.test(program));
+  const imageName = programOf(withServerSuffix(traits.image), traits.stack);
+  const [name = ""] = [...programs, imageName, ...dataMounts].flatMap(
+    (text) => /mongo/.exec(text)?.[0] ?? serverName.exec(text)?.[0] ?? [],
+  );
+  return familyOf(name) ?? name;
+}
+
+function familyOf(name: string): string | undefined {
+  return Object.entries(engines).find(([, pattern]) => pattern.test(name))?.[0];
+}
+
+/** Recognizes the options with which Redis and its forks run as a cache or a sentinel. */
+export function disablesPersistence(traits: DatabaseTraits): boolean {
+  const commandLine = commandLineOf(traits);
+  if (/(--|redis-|valkey-)sentinel\b/.test(commandLine)) return true;
+  return /--save (""|'')/.test(commandLine) && !/--appendonly ["']?yes/.test(commandLine);
+}
+
+function imageNameOf({ image, stack }: DatabaseTraits): string {
+  return programOf(image, stack);
+}
+
+// Turns "mssql/server" into "mssql-server", because only the last path segment is matched.
+function withServerSuffix(image: string): string {
+  return image.replace(/\/server(?=$|[:@])/, "-server");
+}
+
+function longestOf(paths: readonly string[]): string | undefined {
+  return paths.toSorted((a, b) => b.length - a.length)[0];
 }
 
 // Services often share an env file, so a DATA_DIR variable usually belongs to another program. Trust only PGDATA for
 // Postgres, and templated paths.
 function directoryInEnv(traits: DatabaseTraits): string | undefined {
-  const mayBePostgres = (engineOf(traits) ?? "postgres") === "postgres";
+  const mayBePostgres = (standardEngineOf(traits) ?? "postgres") === "postgres";
+  const mounts = [...traits.writablePaths, ...traits.explicitPaths];
   const [directory] = traits.env.flatMap((variable) => {
     const path = directoryVariable.exec(variable)?.[1] ?? "";
-    const isMounted = traits.writablePaths.some((target) => isWithin(path, target));
+    const isMounted = mounts.some((target) => isWithin(path, target));
     const appliesToService = variable.startsWith("PGDATA=") ? mayBePostgres : path.includes("{{");
     return isMounted && appliesToService ? path : [];
   });

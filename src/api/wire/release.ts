@@ -1,5 +1,5 @@
 import type { GuardFindingJson } from "./guard.ts";
-import type { ServiceSpecJson } from "./service.ts";
+import type { DatabaseJson, ServiceSpecJson } from "./service.ts";
 import type { InputsJson } from "./variables.ts";
 
 // A release is one numbered deploy or rollback of a stack. Releases are not part of Docker's API; docs/reference/api.md
@@ -149,6 +149,9 @@ export interface ReleaseServiceJson {
   readonly Spec?: ServiceSpecJson;
   /** Only until the release has ended. */
   readonly PreviousSpec?: ServiceSpecJson;
+  /** The classifications of `Spec` and `PreviousSpec`, if these are databases. */
+  readonly Database?: DatabaseJson;
+  readonly PreviousDatabase?: DatabaseJson;
 }
 
 export interface ReleaseFileJson {

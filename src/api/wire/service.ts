@@ -1,3 +1,4 @@
+import type { DatabaseClassification } from "../syntax/database.ts";
 import type { UpdateReasonKind } from "../syntax/reasons/kinds.ts";
 import type { AutoscaleJson } from "./autoscale.ts";
 import type { DriverJson, ObjectJson, VersionJson } from "./common.ts";
@@ -243,10 +244,31 @@ export interface ServiceJson extends ObjectJson {
   Stopped?: boolean;
   /** Not part of Docker's API: set while the service has an autoscaling policy. */
   Autoscale?: AutoscaleJson;
+  /** Not part of Docker's API, and older daemons omit it. */
+  Database?: DatabaseJson;
   ServiceStatus?: { RunningTasks: number; DesiredTasks: number; CompletedTasks: number };
   /** Not part of Docker's API, and older daemons omit it. */
   Standing?: ServiceHealthJson;
   JobStatus?: { JobIteration: VersionJson; LastExecution?: string };
+}
+
+/** How the leader classified a spec when it accepted it. The engine and the directory are absent if they are unknown. */
+export interface DatabaseJson {
+  IsDatabase: boolean;
+  Engine?: string;
+  DataDirectory?: string;
+}
+
+export function databaseJson({
+  isDatabase,
+  engine,
+  directory,
+}: DatabaseClassification): DatabaseJson {
+  return {
+    IsDatabase: isDatabase,
+    ...(engine && { Engine: engine }),
+    ...(directory && { DataDirectory: directory }),
+  };
 }
 
 /** POST /services/create */

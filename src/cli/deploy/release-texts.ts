@@ -1,6 +1,7 @@
 import type { ReleaseJson, ReleaseServiceJson } from "../../api/wire/release.ts";
 import { compareSpecs, type FieldChange } from "../../project/plan/compare-specs.ts";
 import { changesBetween } from "../../project/plan/object-changes.ts";
+import { databaseLines } from "../../project/plan/planned-database.ts";
 import { changeLine, newServiceLines, noReplacementLine } from "../../project/plan/print-diff.ts";
 import { manualChangeText } from "../../project/undo-checks/manual-changes.ts";
 import { redactCompose, type ValueFlags } from "../output/redact-values.ts";
@@ -105,7 +106,12 @@ export function changesText(release: ReleaseJson, isFull: boolean): string {
       ({ Name }) => `~ network ${Name} gets encrypted`,
     ),
     ...fileLines,
-    ...release.Services.flatMap((service) => stepLines(service, names, isFull)),
+    ...release.Services.flatMap((service) => [
+      ...stepLines(service, names, isFull),
+      ...(["keep", "remove"].includes(service.Action)
+        ? []
+        : databaseLines(service.Database, service.PreviousDatabase)),
+    ]),
   ].join("\n");
 }
 

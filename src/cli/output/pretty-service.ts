@@ -21,6 +21,7 @@ export function prettyService(service: ServiceJson): string {
     ["Labels", labelLines(Spec.Labels)],
     ["Mode", modeText(service)],
     ["Autoscaling", service.Autoscale?.Reason],
+    ["Database", databaseEntries(service)],
     [
       "Update status",
       [
@@ -54,6 +55,14 @@ function modeText({ Spec: { Mode } }: ServiceJson): string {
     return `replicated job, ${Mode.ReplicatedJob.TotalCompletions ?? 1} completions`;
   }
   return `replicated, ${Mode.Replicated?.Replicas ?? 1} replicas`;
+}
+
+function databaseEntries({ Database }: ServiceJson): SummaryEntry[] {
+  if (!Database?.IsDatabase) return [];
+  return [
+    ["Engine", Database.Engine ?? "unknown"],
+    ["Data directory", Database.DataDirectory ?? "unknown"],
+  ];
 }
 
 function placementLines({ Placement }: TaskSpecJson): SummaryEntry[] {

@@ -1,8 +1,9 @@
 import { type ImageUseJson, imageUsesMax } from "../../api/wire/image.ts";
-import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
+import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { forEachLimited } from "../../base/async/for-each-limited.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import type { HeldImage } from "../../project/plan/database-images.ts";
+import type { DeployedService } from "../../project/plan/planned-database.ts";
 import {
   type BuiltImage,
   chooseImage,
@@ -35,13 +36,14 @@ interface ResolvedImages {
 export async function resolveImages(
   session: Session,
   specs: readonly ServiceSpecJson[],
-  services: readonly Pick<ServiceJson, "Spec">[],
-  choice: ResolveImage | ((spec: ServiceSpecJson) => ResolveImage),
+  services: readonly DeployedService[],
+  choice: ResolveImage | ((spec: ServiceSpecJson, present?: DeployedService) => ResolveImage),
   built: ReadonlyMap<string, BuiltImage> = new Map(),
 ): Promise<ResolvedImages> {
   const requests = specs.map((spec) => {
-    const current = services.find((service) => service.Spec.Name === spec.Name)?.Spec;
-    const when = typeof choice === "string" ? choice : choice(spec);
+    const present = services.find((service) => service.Spec.Name === spec.Name);
+    const current = present?.Spec;
+    const when = typeof choice === "string" ? choice : choice(spec, present);
     return {
       spec,
       current,

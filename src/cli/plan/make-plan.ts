@@ -2,6 +2,7 @@ import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { requireFeature } from "../../client/connection/daemon-features.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { missingExternals, planStack, type StackPlan } from "../../project/plan/plan-stack.ts";
+import type { DeployedService } from "../../project/plan/planned-database.ts";
 import { serviceSpecs, withUpSteps } from "../../project/plan/present-services.ts";
 import {
   type BuiltImage,
@@ -78,8 +79,8 @@ export async function makePlan(
     baseline?.services.some(
       ({ Spec }) => Spec.Name === spec.Name && imageOf(Spec) === imageOf(spec),
     );
-  const resolveModeOf = (spec: ServiceSpecJson) =>
-    hasBaselineImage(spec) ? "never" : choiceOf(spec);
+  const resolveModeOf = (spec: ServiceSpecJson, present?: DeployedService) =>
+    hasBaselineImage(spec) ? "never" : choiceOf(spec, present);
   const { specs: resolved, ...images } = await resolveImages(
     session,
     desired,

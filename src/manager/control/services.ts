@@ -2,6 +2,7 @@ import { failedPrecondition } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { HandEdit } from "../../gen/skep/HandEdit.ts";
 import type { Service } from "../../gen/skep/Service.ts";
+import { withDatabaseClassification } from "../../model/database.ts";
 import { isReplicated } from "../../model/service-mode.ts";
 import {
   revisionHistoryOf,
@@ -48,8 +49,9 @@ export function serviceMethods(deps: ControlDeps) {
       return { services: services.map(withoutRevisionSpecs) };
     },
     async createService(request) {
-      const requested = required(request.spec, "the service's spec");
-      validateServiceSpec(requested);
+      const unclassified = required(request.spec, "the service's spec");
+      validateServiceSpec(unclassified);
+      const requested = withDatabaseClassification(unclassified);
       const id = newId(random);
       const warnings = await store.update((tx) => {
         const requestWarnings = admissions.flatMap(
@@ -76,7 +78,7 @@ export function serviceMethods(deps: ControlDeps) {
           warnings: rollbackWarnings,
           restores,
         } = requested
-          ? { spec: requested, warnings: [], restores: 0 }
+          ? { spec: withDatabaseClassification(requested, service.spec), warnings: [], restores: 0 }
           : rollbackSpecOf(service, request);
         const before = { stored: service, isRollback: request.rollback };
         const requestWarnings = admissions.flatMap(

@@ -35,7 +35,7 @@ import { withFreedName } from "./removed-name.ts";
 import { checkFileNames, resolveReferences } from "./service-references.ts";
 
 // The write path shared by single-service API requests and by releases (stack deploys). These functions expect
-// validated specs, throw before changing anything, and return warnings.
+// validated and classified specs (`withDatabaseClassification`), throw before changing anything, and return warnings.
 
 export function writeNewService(
   tx: Transaction,

@@ -10,6 +10,7 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
+import { databaseOf } from "../database.ts";
 import { hasFeature } from "../features/features.ts";
 import { imageKey } from "../images/image-key.ts";
 import {
@@ -30,7 +31,6 @@ import { timestampMs } from "../time.ts";
 import { inventoryOf } from "../volumes/copies.ts";
 import { namedVolumesOf, type TaskOfSlot, taskOfSlot } from "../volumes/task-volumes.ts";
 import type { VolumeView } from "../volumes/volume-view.ts";
-import { persistsToAnonymousVolume } from "./database-volumes.ts";
 import { managedVolumeLabelsOf } from "./labels.ts";
 
 // A managed volume is a named volume that Skep creates for an anonymous volume or a writable project file, so that the
@@ -121,7 +121,8 @@ function addDestinations(
 
 /** The anonymous volumes of a database's assigned tasks, even if still empty, oldest task first. */
 function expectedDatabaseData(view: VolumeView, service: DataOwner): FoundManagedVolume[] {
-  if (!persistsToAnonymousVolume(service.spec)) return [];
+  // A database may buffer acknowledged writes in memory, so even an empty volume pins it to its node.
+  if (!service.spec?.replicated || !databaseOf(service.spec).usesAnonymousVolume) return [];
   const isPlaced = ({ status, desiredState }: Task) =>
     status !== null &&
     atLeast(status.state, "ASSIGNED") &&

@@ -1,11 +1,13 @@
+import type { DatabaseClassification } from "../../api/syntax/database.ts";
 import { programOf } from "../../api/syntax/image-program.ts";
 import { imageLabel } from "../../api/syntax/stack-label.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
-import { isDatabase, isDatabaseMount } from "../database.ts";
+import { databaseOf, isDatabase, withDatabaseClassification } from "../database.ts";
 import { withImage } from "../images/followed-tag.ts";
 import { imageKey } from "../images/image-key.ts";
 import { imageVolumesOf } from "../managed/managed-volumes.ts";
+import { targetOf } from "../mounts/managed-paths.ts";
 
 /**
  * Prevents a rollback from downgrading a database. If `newer` is a database on the same files, it may have migrated
@@ -50,7 +52,8 @@ export function withDatabaseImageOf(
       },
     },
   };
-  return withImage(spec, source.image, source.followsTag ?? false, source.shownImage);
+  const upgraded = withImage(spec, source.image, source.followsTag ?? false, source.shownImage);
+  return withDatabaseClassification(upgraded, newer, restored);
 }
 
 function isSameImage(a: string, b: string): boolean {
@@ -74,21 +77,31 @@ function usesDifferentFiles(
   }
   // An image without a VOLUME, or with an explicit data directory, may still use the same mount.
   const storesDataInVolume =
-    Boolean(after.imageVolumes?.length) && after.explicitDataDir === undefined;
-  return areDisjoint(before.dataMounts, after.dataMounts) || (hasVolumeMoved && storesDataInVolume);
+    Boolean(after.imageVolumes?.length) && !after.database.isDirectoryExplicit;
+  return (
+    areDisjoint(before.dataMounts, after.dataMounts) ||
+    hasDirectoryMoved(before.database, after.database) ||
+    (hasVolumeMoved && storesDataInVolume)
+  );
+}
+
+// A directory that is not explicit may be any of the data mounts. An unknown one is assumed not to have moved.
+function hasDirectoryMoved(a: DatabaseClassification, b: DatabaseClassification): boolean {
+  if (a.directory === "" || b.directory === "") return false;
+  const candidatesOf = ({ isDirectoryExplicit, directory, dataMounts }: DatabaseClassification) =>
+    isDirectoryExplicit ? [directory] : dataMounts;
+  return !candidatesOf(a).some((path) => candidatesOf(b).includes(path));
 }
 
 function storageOf(spec: ServiceSpec, nodes: readonly Node[]) {
-  const { image = "", mounts = [], env = [] } = spec.task?.container ?? {};
-  const explicitDataDir = env.find((entry) => entry.startsWith("PGDATA="));
+  const { image = "", mounts = [] } = spec.task?.container ?? {};
+  const database = databaseOf(spec);
   return {
-    explicitDataDir,
+    database,
     program: programOf(image, ""),
     imageVolumes: imageVolumesOf(nodes, spec.task),
     dataMounts: mounts
-      .filter((mount) => isDatabaseMount(spec, mount))
-      .map(({ source, target, volume }) =>
-        [source, target, volume?.subpath, explicitDataDir].join(),
-      ),
+      .filter((mount) => database.dataMounts.includes(targetOf(mount)))
+      .map(({ source, target, volume }) => [source, target, volume?.subpath].join()),
   };
 }

@@ -54,6 +54,8 @@ export function normalTask(spec: Maybe<TaskSpec>): string {
     ),
     // Wrapped in an array to keep an empty driver (the node's default) distinct from an absent one (the swarm's).
     logDriver: logDriver && [logDriver],
+    // The leader derives it from the other fields, and older leaders drop it.
+    database: null,
   });
 }
 

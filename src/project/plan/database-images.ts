@@ -1,34 +1,16 @@
-import { isDatabaseService } from "../../api/syntax/database.ts";
 import { isSameReference } from "../../api/syntax/image-reference.ts";
-import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { shellWord } from "../../base/shell-word.ts";
 import type { ProjectFlags } from "../load/locate-project.ts";
 import { serviceNameOf } from "../names.ts";
 import type { StackModel } from "../schema/stack-model.ts";
+import { plannedDatabaseOf } from "./planned-database.ts";
 
 /** A database service that is held on its running image, although its tag now resolves to a different one. */
 export interface HeldImage {
   readonly service: string;
   readonly tag: string;
   readonly running: string;
-}
-
-/** Applies the `isDatabaseService` heuristic to a service spec. */
-export function isDatabaseSpec({ Labels, Mode, TaskTemplate }: ServiceSpecJson): boolean {
-  const container = TaskTemplate.ContainerSpec;
-  const { Image = "", Command = [], Args = [], Env = [], Mounts = [] } = container ?? {};
-  return isDatabaseService({
-    stack: Labels[stackLabel] ?? "",
-    image: Image,
-    labels: { ...container?.Labels, ...Labels },
-    command: [...Command, ...Args],
-    env: Env,
-    writablePaths: Mounts.filter(({ Type, ReadOnly }) => Type !== "tmpfs" && !ReadOnly).map(
-      ({ Target }) => Target ?? "",
-    ),
-    isJob: Boolean(Mode?.ReplicatedJob ?? Mode?.GlobalJob),
-  });
 }
 
 /** Makes the named services re-resolve their tags. This includes databases, which normally keep their image. */
@@ -74,4 +56,9 @@ export function heldImageLines(
     if (!digest) return `${start}, which has no digest; ${command} pins it to the newest ${tag}`;
     return `${start}, although the tag ${tag} has a newer one; ${command} upgrades it`;
   });
+}
+
+/** Whether a spec counts as a database, without regard to a deployed service's stored classification. */
+export function isDatabaseSpec(spec: ServiceSpecJson): boolean {
+  return plannedDatabaseOf(spec).IsDatabase;
 }

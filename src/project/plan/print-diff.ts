@@ -4,6 +4,7 @@ import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { byText, groupBy } from "../../base/lists.ts";
 import { type FieldChange, flatFields } from "./compare-specs.ts";
 import type { FileStep, ServiceStep, StackPlan } from "./plan-stack.ts";
+import { databaseLines, plannedDatabaseOf } from "./planned-database.ts";
 
 export const noReplacementLine = "    no task is replaced";
 
@@ -22,7 +23,12 @@ export function diffText(
   for (const step of plan.secrets) lines.push(...fileLines("secret", step));
   for (const step of plan.configs) lines.push(...fileLines("config", step));
   for (const step of plan.services) {
-    lines.push(...serviceLines(step));
+    const described = serviceLines(step);
+    lines.push(...described);
+    if (described.length > 0)
+      lines.push(
+        ...databaseLines(plannedDatabaseOf(step.spec, step.present), step.present?.Database),
+      );
     const { Tasks = [], Unplaced = [] } = placement.find(({ Name }) => Name === step.name) ?? {};
     const keepsAllTasks =
       Tasks.length > 0 && Unplaced.length === 0 && Tasks.every(({ Kept }) => Kept);

@@ -5,7 +5,8 @@ import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { imageOf as exportedImageOf } from "../export/export-fields.ts";
 import { serviceNameOf } from "../names.ts";
 import type { StackModel } from "../schema/stack-model.ts";
-import { type HeldImage, isDatabaseSpec } from "./database-images.ts";
+import type { HeldImage } from "./database-images.ts";
+import { type DeployedService, plannedDatabaseOf } from "./planned-database.ts";
 
 /** When to ask the registry for the current digest of a tag. */
 export const resolveChoices = ["always", "changed", "never"] as const;
@@ -40,17 +41,19 @@ export interface BuiltStack {
 
 /**
  * Returns a function that gives the resolve mode of a spec. A service's `pull_policy` overrides a requested "always".
- * Databases without a policy are "held".
+ * Databases without a policy are "held". `present` is the deployed service.
  */
 export function imageChoices(stack: string, { up }: StackModel, requested: ResolveImage) {
   // `up` has the settings that only `skep deploy` applies.
   const byName = new Map(
     [...(up?.services ?? [])].map(([key, service]) => [serviceNameOf(stack, key), service]),
   );
-  return (spec: ServiceSpecJson): ResolveImage => {
+  return (spec: ServiceSpecJson, present?: DeployedService): ResolveImage => {
     const service = byName.get(spec.Name);
     if (requested !== "always" || service === undefined) return requested;
-    return service.resolveImage ?? (isDatabaseSpec(spec) ? "held" : "always");
+    return (
+      service.resolveImage ?? (plannedDatabaseOf(spec, present).IsDatabase ? "held" : "always")
+    );
   };
 }
 

@@ -15,7 +15,7 @@ const routesWithSpecs =
 /** JSON keys that hold user-written text. Under other keys, a match with a value such as "running" is a coincidence. */
 const freeTextKeys = new Set(
   `ContainerSpec Labels Constraints LogDriver Options DriverOpts Aliases Image Config HostConfig Mounts Path Args Command
-  Processes Log Error Note Attributes from CreatedBy RepoTags`.split(/\s+/),
+  Processes Log Error Note Attributes from CreatedBy RepoTags DataDirectory`.split(/\s+/),
 );
 const lookupMaxMs = 1_000;
 
@@ -130,7 +130,9 @@ function redactAllUserFields(text: string, path: readonly string[]): string {
   if (key === "Env") return withoutValue(text);
   const isLabel = /^(Labels|Attributes)$/.test(path.at(-2) ?? "");
   const isUserLabel = isLabel && !/^(com\.docker\.|name$|exitCode$)/.test(key);
-  const isCommandOrOutput = /^(Path|Args|Cmd|Command|Entrypoint|Test|Output)$/.test(key);
+  const isCommandOrOutput = /^(Path|Args|Cmd|Command|Entrypoint|Test|Output|DataDirectory)$/.test(
+    key,
+  );
   return isUserLabel || isCommandOrOutput ? hiddenValue : text;
 }
 

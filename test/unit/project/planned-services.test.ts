@@ -9,7 +9,7 @@ import { having, partOf, table } from "../../support/tables.ts";
 const nothing = { networks: [], secrets: [], configs: [], orphans: [] };
 const web = {
   name: "web",
-  spec: { Name: "web", Labels: { from: "file" } },
+  spec: { Name: "web", Labels: { from: "file" }, TaskTemplate: {} },
   dependsOn: [],
   changes: [{ field: "Replicas", before: "1", after: "2" }],
 };

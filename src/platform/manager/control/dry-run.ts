@@ -23,8 +23,10 @@ import { nodesOf } from "../../../manager/orchestrator/node-list.ts";
 import { reconcileService } from "../../../manager/orchestrator/reconcile-service.ts";
 import { isPaused } from "../../../manager/orchestrator/update-status.ts";
 import { stayingTasks } from "../../../manager/orchestrator/updates/staying-tasks.ts";
+import { withDatabaseClassification } from "../../../model/database.ts";
 import { withFollowedTag } from "../../../model/images/followed-tag.ts";
 import { withStoredLogin } from "../../../model/images/stored-login.ts";
+import { specName } from "../../../model/object-name.ts";
 import { templateLimits } from "../../../model/placeholder.ts";
 import { proxyGapWarnings } from "../../../model/proxy-gap.ts";
 import { sameServiceSpec } from "../../../model/specs/same-specs.ts";
@@ -76,7 +78,9 @@ export function dryRun(
     view.update("service", { ...service, pendingDelete: true, spec: withFreedName(service) });
   }
   const templateBudget = new Budget(templateLimits.dryRun);
-  const previews = input.services.map((spec) => {
+  const previews = input.services.map((requested) => {
+    const stored = view.byName("service", specName(requested))?.spec;
+    const spec = withDatabaseClassification(requested, stored);
     const preview = planPreview(view, spec, context, templateBudget);
     // Apply the service to the scratch transaction, so that later services see its volumes.
     if (preview.service) previewService(view, preview.service, preview.waiting, context);

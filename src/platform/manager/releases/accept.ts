@@ -38,7 +38,7 @@ import { checkRevision } from "../stacks/variables/revision.ts";
 import { type MoveContext, rollOutToOthers } from "./apply-move.ts";
 import { contentOf, haveSameContent } from "./content.ts";
 import { damageWarnings, withDamage } from "./damage.ts";
-import { withoutDowngrades } from "./databases.ts";
+import { withClassifiedSpecs, withoutDowngrades } from "./databases.ts";
 import { assertRelease } from "./invariants.ts";
 import { withLaterCommit } from "./later-commit.ts";
 import { carriedChanges } from "./manual-changes.ts";
@@ -92,8 +92,13 @@ export function acceptRelease(
 
   // A rollback request can override parts of the earlier release, and keep selected secrets and configs at their
   // current versions.
-  const overridden = withClientOverrides(contentOf(request, releases), request);
-  const requested = withRetainedFiles(tx, overridden, request);
+  const original = contentOf(request, releases);
+  const overridden = withRetainedFiles(tx, withClientOverrides(original, request), request);
+  const requested = withClassifiedSpecs(
+    tx,
+    overridden,
+    request.isRollback ? original.services : [],
+  );
   const { content, warnings: downgradeWarnings } = withoutDowngrades(
     tx,
     requested,

@@ -8,7 +8,7 @@ import {
   earliestProofMs,
   slotHealthOf,
 } from "../../../manager/orchestrator/revisions/slot-health.ts";
-import { isDatabase } from "../../../model/database.ts";
+import { isDatabase, withDatabaseClassification } from "../../../model/database.ts";
 import { healthTimeMs } from "../../../model/health-time.ts";
 import { hasSucceeded, releasesOf } from "../../../model/releases.ts";
 import { withDatabaseImageOf } from "../../../model/specs/database-image.ts";
@@ -26,6 +26,20 @@ import { lastRunOf } from "./last-run.ts";
 
 /** Without a health check, a server may take this long to find that it cannot read its files. */
 const uncheckedStartMs = 30_000;
+
+/** Classifies the specs of a release. `restored` are the steps of the release that a rollback restores. */
+export function withClassifiedSpecs(
+  view: StoreView,
+  content: Content,
+  restored: readonly ReleaseStep[],
+): Content {
+  const services = content.services.map((step) => {
+    const running = view.byName("service", step.name)?.spec;
+    const earlier = restored.find(({ name }) => name === step.name)?.spec;
+    return { ...step, spec: step.spec && withDatabaseClassification(step.spec, running, earlier) };
+  });
+  return { ...content, services };
+}
 
 /** Adjusts a rollback so that databases keep their current images, with a warning for each. */
 export function withoutDowngrades(

@@ -6,12 +6,14 @@ import type {
   ReleaseProgressJson,
   ReleaseServiceJson,
 } from "../../../api/wire/release.ts";
+import { databaseJson } from "../../../api/wire/service.ts";
 import type { CreateReleaseRequestInput } from "../../../gen/skep/CreateReleaseRequest.ts";
 import type { Release } from "../../../gen/skep/Release.ts";
 import type { ReleaseStep, ReleaseStepInput } from "../../../gen/skep/ReleaseStep.ts";
 import type { RollbackOptions } from "../../../gen/skep/RollbackOptions.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { StepProgress } from "../../../gen/skep/StepProgress.ts";
+import { databaseOf, isDatabase } from "../../../model/database.ts";
 import { imageVolumesMax } from "../../../model/managed/managed-volumes.ts";
 import { isHealthyProbeStatus } from "../../../model/routes/update-probe.ts";
 import type { JsonObject } from "../fields/json-object.ts";
@@ -214,6 +216,8 @@ function stepJson({
     })),
     ...(spec && { Spec: serviceSpecJson(spec) }),
     ...(before && { PreviousSpec: serviceSpecJson(before) }),
+    ...(isDatabase(spec) && { Database: databaseJson(databaseOf(spec)) }),
+    ...(isDatabase(before) && { PreviousDatabase: databaseJson(databaseOf(before)) }),
   };
 }
 

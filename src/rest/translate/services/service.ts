@@ -1,14 +1,16 @@
-import type {
-  ServiceHealthJson,
-  ServiceJson,
-  ServiceSpecJson,
-  UpdateStatusJson,
+import {
+  databaseJson,
+  type ServiceHealthJson,
+  type ServiceJson,
+  type ServiceSpecJson,
+  type UpdateStatusJson,
 } from "../../../api/wire/service.ts";
 import type { Endpoint } from "../../../gen/skep/Endpoint.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceCounts } from "../../../gen/skep/ServiceCounts.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { ServiceStanding } from "../../../gen/skep/ServiceStanding.ts";
+import { databaseOf } from "../../../model/database.ts";
 import { shownUpdateState, updateReasonOf } from "../../../model/reasons.ts";
 import { specAfterRollback } from "../../../model/specs/revisions.ts";
 import { awaitsFallback } from "../../../model/specs/spec-history.ts";
@@ -49,6 +51,7 @@ export function serviceJson(service: Service, options: ServiceJsonOptions = {}):
       Rebalancing: service.rebalancing ? true : undefined,
       Stopped: service.stopped ? true : undefined,
       Autoscale: autoscaleJson(service),
+      Database: databaseJson(databaseOf(service.spec)),
       ServiceStatus: counts && {
         RunningTasks: counts.runningTasks,
         DesiredTasks: counts.desiredTasks,

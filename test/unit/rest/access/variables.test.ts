@@ -72,6 +72,15 @@ describe("the rights to variables", () => {
     assert.doesNotMatch(JSON.stringify(redactJson(diskUsage, undefined, () => false)), /hunter/);
   });
 
+  it("hide a value that names a database's directory", () => {
+    const service = {
+      Spec: { Labels: { [stackLabel]: "shop" } },
+      Database: { DataDirectory: "/srv/hunter1" },
+    };
+    for (const stacks of [undefined, [{ stack: "shop", names: [], values: ["hunter1"] }]])
+      assert.doesNotMatch(JSON.stringify(redactJson(service, stacks, () => false)), /hunter/);
+  });
+
   it("keep the values out of the audit log", async () => {
     const { Spec, Version } = await api.allowed<ServiceJson>("ci", "GET /services/shop_web");
     await api.allowed("ci", `POST /services/shop_web/update?version=${Version.Index}`, Spec);

@@ -4,6 +4,7 @@ import { fileLabel, filesTargetOf } from "../../../../api/syntax/project-files/m
 import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import { policyLabel } from "../../../../api/syntax/volume-labels.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
+import { databaseOf } from "../../../../model/database.ts";
 import { pathKindOn } from "../../../../model/host-paths/path-reports.ts";
 import { findManagedVolumes } from "../../../../model/managed/managed-volumes.ts";
 import { dataOwnerNamed, dataRecordsOf, isStored } from "../../../../model/managed/records.ts";
@@ -82,7 +83,11 @@ function essentialsOf({ spec, kept, madeFolders, legacyMounts }: Service): Servi
     labels: pickLabels(spec?.annotations?.labels ?? {}, stackLabel),
   };
   return completeObject("service", {
-    spec: { annotations, task: { container }, replicated: spec?.replicated ?? null },
+    spec: {
+      annotations,
+      task: { container, database: databaseOf(spec) },
+      replicated: spec?.replicated ?? null,
+    },
     kept: { superseded: kept?.superseded ?? [] },
     madeFolders: madeFolders ?? null,
     legacyMounts: legacyMounts ?? null,

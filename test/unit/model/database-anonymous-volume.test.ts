@@ -1,11 +1,14 @@
-import { persistsToAnonymousVolume } from "../../../../src/model/managed/database-volumes.ts";
-import { table } from "../../../support/tables.ts";
-import { aMounter, type Mounting } from "../../platform/manager/data/volumes/mounting-services.ts";
+import { must } from "../../../src/base/assert.ts";
+import { databaseOf, withDatabaseClassification } from "../../../src/model/database.ts";
+import { table } from "../../support/tables.ts";
+import { aMounter, type Mounting } from "../platform/manager/data/volumes/mounting-services.ts";
 
 table(
   "whether a service persists to an anonymous volume",
-  ([given, ...mounts]: [Mounting, ...string[]]) =>
-    persistsToAnonymousVolume(aMounter("db", mounts, { image: "redis:7", ...given }).spec),
+  ([given, ...mounts]: [Mounting, ...string[]]) => {
+    const { spec } = aMounter("db", mounts, { image: "redis:7", ...given });
+    return databaseOf(withDatabaseClassification(must(spec, "the spec"))).usesAnonymousVolume;
+  },
   {
     Redis: [[{}], true],
     "an application": [[{ image: "app:1" }], false],
@@ -17,5 +20,10 @@ table(
     "a mount for dumps": [[{}, "dumps:/dumps"], true],
     "a mount at the data directory": [[{ image: "mongo" }, "/nfs:/data/db"], false],
     "a mount that an option names": [[{ args: ["--dir", "/mnt/redis"] }, "/nfs:/mnt"], false],
+    "a mount that -D names": [[{ image: "postgres", args: ["-D", "/mnt/pg"] }, "/nfs:/mnt"], false],
+    "a mount that --data-dir names": [
+      [{ image: "etcd", args: ["--data-dir=/mnt"] }, "/nfs:/mnt"],
+      false,
+    ],
   },
 );
