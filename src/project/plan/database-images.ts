@@ -1,10 +1,8 @@
 import { isSameReference } from "../../api/syntax/image-reference.ts";
-import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { shellWord } from "../../base/shell-word.ts";
 import type { ProjectFlags } from "../load/locate-project.ts";
 import { serviceNameOf } from "../names.ts";
 import type { StackModel } from "../schema/stack-model.ts";
-import { plannedDatabaseOf } from "./planned-database.ts";
 
 /** A database service that is held on its running image, although its tag now resolves to a different one. */
 export interface HeldImage {
@@ -56,9 +54,4 @@ export function heldImageLines(
     if (!digest) return `${start}, which has no digest; ${command} pins it to the newest ${tag}`;
     return `${start}, although the tag ${tag} has a newer one; ${command} upgrades it`;
   });
-}
-
-/** Whether a spec counts as a database, without regard to a deployed service's stored classification. */
-export function isDatabaseSpec(spec: ServiceSpecJson): boolean {
-  return plannedDatabaseOf(spec).IsDatabase;
 }

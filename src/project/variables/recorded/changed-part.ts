@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
 import { scheduleIn } from "../../../api/syntax/service-labels.ts";
-import type { ServiceJson, ServiceSpecJson } from "../../../api/wire/service.ts";
+import type { ServiceJson } from "../../../api/wire/service.ts";
 import { lastOfEach } from "../../../base/lists.ts";
 import { serviceNameOf } from "../../names.ts";
 import { withOnlyServices } from "../../plan/choose-services.ts";
-import { isDatabaseSpec } from "../../plan/database-images.ts";
 import type { FileStep, ServiceStep, StackPlan } from "../../plan/plan-stack.ts";
+import { plannedDatabaseOf } from "../../plan/planned-database.ts";
 import type { StackModel } from "../../schema/stack-model.ts";
 import { fileRequests, networkRequests } from "../../specs/stack-objects.ts";
 import type { Blocker, EvaluatedChange } from "./read-change.ts";
@@ -90,9 +90,12 @@ function stoppedDependency(
   steps: readonly ServiceStep[],
   services: readonly ServiceJson[],
 ): Blocker | undefined {
-  for (const { Spec } of services.filter(({ Stopped }) => Stopped)) {
+  for (const service of services.filter(({ Stopped }) => Stopped)) {
+    const { Spec } = service;
     const isChanged = steps.some(({ name }) => name === Spec.Name);
-    const dependant = steps.find((step) => !step.present?.Stopped && needs(step, Spec, isChanged));
+    const dependant = steps.find(
+      (step) => !step.present?.Stopped && needs(step, service, isChanged),
+    );
     if (dependant)
       return {
         blocker: `service ${Spec.Name} is stopped, and ${dependant.name} would restart without it`,
@@ -101,14 +104,11 @@ function stoppedDependency(
   return undefined;
 }
 
-function needs(
-  { dependsOn }: ServiceStep,
-  other: ServiceSpecJson,
-  isOtherChanged: boolean,
-): boolean {
-  const dependency = dependsOn.find(({ service }) => service === other.Name);
+function needs({ dependsOn }: ServiceStep, other: ServiceJson, isOtherChanged: boolean): boolean {
+  const dependency = dependsOn.find(({ service }) => service === other.Spec.Name);
   // Dependencies on databases are often undeclared, so assume one if the same change affects both services.
-  if (isDatabaseSpec(other)) return isOtherChanged || dependency !== undefined;
+  if (plannedDatabaseOf(other.Spec, other).IsDatabase)
+    return isOtherChanged || dependency !== undefined;
   // A job that has completed is needed only if the change makes it run again.
   if (dependency?.condition === "service_completed_successfully") return isOtherChanged;
   return Boolean(dependency?.condition);
