@@ -49,6 +49,7 @@ const rules: Record<string, Rule> = {
   "Problem.severity": { ifLost: "the message about the problem's end lacks it" },
   "Problem.silencedUntilMs": { ifLost: "it follows from the silences again" },
   "Problem.sinceMs": { ifLost: "the message about the problem's end lacks it" },
+  "ProxyStatus.routes": { ifLost: "the node reports it to the next leader" },
   "ProxyStatus.takesPassed": { ifLost: "no proxy passes requests to the node, as with 0.5.0" },
   "ReleaseInputs.earlier": { ifLost: "all services have the last deploy's inputs, as with 0.6.0" },
   "ReleaseInputs.builds": { ifLost: "a changed build secret needs --no-cache, as with 0.6.0" },

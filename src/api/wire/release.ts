@@ -1,5 +1,5 @@
 import type { GuardFindingJson } from "./guard.ts";
-import type { DatabaseJson, ServiceSpecJson } from "./service.ts";
+import type { BlockerJson, DatabaseJson, ServiceSpecJson } from "./service.ts";
 import type { InputsJson } from "./variables.ts";
 
 // A release is one numbered deploy or rollback of a stack. Releases are not part of Docker's API; docs/reference/api.md
@@ -168,6 +168,8 @@ export interface ReleaseProgressJson {
   readonly ReadyTasks: number;
   readonly WantedTasks: number;
   readonly Note: string;
+  /** What blocks the service, or the dependency that it waits for. */
+  readonly Blocker?: BlockerJson | null;
 }
 
 export interface ReleaseJson {

@@ -1,3 +1,4 @@
+import type { ProxyRoutesState } from "../syntax/reasons/kinds.ts";
 import type { CurrentTrafficJson } from "./metrics.ts";
 
 /** A route in the response of `GET /routes`, which Docker's API does not have. */
@@ -44,9 +45,19 @@ export interface ProxyJson {
   Problems: string[];
 }
 
+/** A node whose proxy does not serve the current routes. */
+export interface OutdatedProxyJson {
+  Hostname: string;
+  State: ProxyRoutesState;
+  /** Why it has failed. */
+  Problems: string[];
+}
+
 export interface RouteListJson {
   Routes: RouteJson[];
   Proxies: ProxyJson[];
+  /** Omitted if there are none. Nodes that are too old to report their routes are never listed. */
+  OutdatedProxies?: OutdatedProxyJson[];
   Warnings: string[];
 }
 

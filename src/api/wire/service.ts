@@ -1,5 +1,5 @@
 import type { DatabaseClassification } from "../syntax/database.ts";
-import type { UpdateReasonKind } from "../syntax/reasons/kinds.ts";
+import type { BlockerKind, UpdateReasonKind } from "../syntax/reasons/kinds.ts";
 import type { AutoscaleJson } from "./autoscale.ts";
 import type { DriverJson, ObjectJson, VersionJson } from "./common.ts";
 import type { PrivilegesJson } from "./privileges.ts";
@@ -223,6 +223,17 @@ export interface ServiceHealthJson {
   Problem: string;
   /** The last task of a slot that has not completed and will not be restarted, or "". */
   GivenUpTaskID: string;
+  /** Older leaders omit it. */
+  Blocker?: BlockerJson | null;
+}
+
+/** What keeps a service from making progress. See `Blocker` in blockers.proto. */
+export interface BlockerJson {
+  Kind: BlockerKind;
+  Cause: string;
+  /** "" if `Cause` ends with the remedy. */
+  Remedy: string;
+  StalledMs: number;
 }
 
 /** GET /services/{id}; `?status=true` adds ServiceStatus and Standing. */

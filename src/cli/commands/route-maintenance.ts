@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import { readPage } from "../../api/syntax/routes/route-files.ts";
 import { readFlagBytes } from "../input/flag-file.ts";
+import { awaitRoutes } from "../rollout/await-outcome.ts";
 import { collect, type OpenSession } from "../session.ts";
 
 /** Adds `skep route maintenance on` and `off`. */
@@ -19,17 +20,22 @@ export function addRouteMaintenance(route: Command, open: OpenSession): void {
     .action(async (names: string[], { page, allow = [] }: { page?: string; allow?: string[] }) => {
       const Page =
         page === undefined ? "" : readPage(await readFlagBytes("--page", page), `--page ${page}`);
-      const { client, print } = open();
-      await client.routes.startMaintenance({ Page, Allow: allow }, { names: names.join(",") });
-      for (const host of names) print(`${host} is in maintenance`);
+      const session = open();
+      await session.client.routes.startMaintenance(
+        { Page, Allow: allow },
+        { names: names.join(",") },
+      );
+      await awaitRoutes(session, () => true);
+      for (const host of names) session.print(`${host} is in maintenance`);
     });
   maintenance
     .command("off")
     .description("Let visitors reach these hosts again")
     .argument("<host...>", "host of a route")
     .action(async (names: string[]) => {
-      const { client, print } = open();
-      await client.routes.endMaintenance({ names: names.join(",") });
-      for (const host of names) print(`${host} is open to visitors`);
+      const session = open();
+      await session.client.routes.endMaintenance({ names: names.join(",") });
+      await awaitRoutes(session, () => true);
+      for (const host of names) session.print(`${host} is open to visitors`);
     });
 }

@@ -20,7 +20,7 @@ import { deploy as deployProject } from "../deploy/pipeline.ts";
 import { addStackReleases, diffReleases } from "../deploy/stack-releases.ts";
 import { addStackRemoval } from "../deploy/stack-removal.ts";
 import { addStopAndStart } from "../deploy/stop-and-start.ts";
-import { changesExitCode, type ReleaseFlags } from "../deploy/submit.ts";
+import { changesExitCode, defaultTimeout, type ReleaseFlags } from "../deploy/submit.ts";
 import { withChangeGuardFlags } from "../guard/choose-action.ts";
 import { guardStackDeploy } from "../guard/guard-stack-deploy.ts";
 import { findingMessage } from "../guard/review-findings.ts";
@@ -92,8 +92,7 @@ export function addStackCommands(program: Command, open: OpenSession): void {
     )
     .option(
       "--wait-timeout <duration>",
-      "maximum time to wait for each dependency, and for jobs",
-      "10m",
+      `maximum time to wait for each dependency, and for jobs (default: ${defaultTimeout})`,
     )
     .action(async (name: string, flags: DeployFlags) =>
       deploy(diffSession(open(), flags), name, flags),
@@ -168,11 +167,7 @@ async function runDiffCommand(
   command: Command,
 ): Promise<void> {
   const dryDeploy = (projectFlags: ProjectFlags) =>
-    deployProject(
-      session,
-      { ...options, ...projectFlags, dryRun: true, waitTimeout: "10m" },
-      options.service,
-    );
+    deployProject(session, { ...options, ...projectFlags, dryRun: true }, options.service);
   const [firstArg, secondArg] = args;
   if (firstArg === undefined) return await dryDeploy({});
   if (options.composeFile && secondArg === undefined) {
@@ -232,7 +227,7 @@ function withPlanFlags(command: Command): Command {
 }
 
 async function deploy(session: Session, name: string, flags: DeployFlags): Promise<void> {
-  const waitTimeoutMs = parseDuration("--wait-timeout", flags.waitTimeout) / 1e6;
+  const waitTimeoutMs = parseDuration("--wait-timeout", flags.waitTimeout ?? defaultTimeout) / 1e6;
   const { plan, onUndo } = await buildStackPlan(session, name, flags);
   if (flags.dryRun === true) {
     await guardStackDeploy(session, plan, flags, onUndo);
@@ -250,6 +245,7 @@ async function deploy(session: Session, name: string, flags: DeployFlags): Promi
     awaitsJobs: flags.detach === undefined,
     quiet: flags.quiet ?? false,
     waitTimeoutMs,
+    hasOwnTimeout: flags.waitTimeout !== undefined,
   });
 }
 

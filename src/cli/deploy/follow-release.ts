@@ -1,8 +1,8 @@
 import { isReleaseInProgress, type ReleaseJson } from "../../api/wire/release.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { Interrupted } from "../exit-code.ts";
-import { adaptivePollDelay } from "../pause.ts";
-import { withRetry } from "../retry-request.ts";
+import { awaitOutcome, throwUnlessDone } from "../rollout/await-outcome.ts";
+import type { ChangeState, GracePeriods } from "../rollout/outcome.ts";
 import { warnOfObsoleteTasks } from "../rollout/unconfirmed-stops.ts";
 import type { Session } from "../session.ts";
 import { getRelease, listReleases } from "../stacks/release-calls.ts";
@@ -10,37 +10,49 @@ import { escapeControlInLines } from "../text/escape-control.ts";
 import { releaseProgress } from "./release-progress.ts";
 import { readOutageMessages } from "./serving.ts";
 
-const pollMs = 150;
-
 /**
- * Shows a release's progress until it ends and, if it failed, until its services are rolled back. Ctrl-C throws
- * `Interrupted` and stops only the waiting, not the release.
+ * Shows a release's progress until it ends and, if it failed, until its services are rolled back. Rejects if it is
+ * blocked. Ctrl-C throws `Interrupted`. Both stop only the waiting, not the release.
  */
 export async function awaitRelease(
   session: Session,
   { Stack, Number: number }: ReleaseJson,
   isQuiet: boolean,
+  graceMs: GracePeriods = {},
 ): Promise<ReleaseJson> {
   const show = releaseProgress(session);
-  const pause = adaptivePollDelay(session.interrupted, pollMs);
   const waitHint = `\`skep stack history ${Stack} ${number} --wait\` waits for its outcome`;
   const continuesNote = `the cluster goes on with release ${number}\n${waitHint}, and \`skep stack rollback ${Stack}\` undoes it`;
+  const interrupted = new Interrupted(`interrupted: ${continuesNote}`);
   session.setUnfinished?.(continuesNote);
-  do {
-    const release = await withRetry(session, () =>
-      getRelease(session, Stack, number, { isBrief: true }),
-    ).catch((cause: unknown) => {
-      if (session.interrupted.aborted) return undefined;
+  const observe = async () => {
+    const release = await getRelease(session, Stack, number, { isBrief: true });
+    if (!isQuiet) show(release);
+    return { change: releaseChange(release), value: release };
+  };
+  const { outcome, value: release } = await awaitOutcome(session, observe, { graceMs }).catch(
+    (cause: unknown) => {
+      if (session.interrupted.aborted) throw interrupted;
       throw new Error(`cannot follow release ${number}: ${errorMessage(cause)}\n${waitHint}`, {
         cause,
       });
-    });
-    if (release === undefined) break;
-    if (!isQuiet) show(release);
-    const hasActiveStep = release.Progress?.some(({ State }) => State === "working");
-    if (!isReleaseInProgress(release) && !hasActiveStep) return release;
-  } while (await pause());
-  throw new Interrupted(`interrupted: ${continuesNote}`);
+    },
+  );
+  if (outcome === undefined) throw interrupted;
+  const title = `release ${number} of stack ${Stack}`;
+  const note = release.Failure
+    ? `${title} failed, and its undoing is blocked: ${release.Failure.Message}`
+    : `${title} is blocked, and the cluster keeps trying; ${waitHint}; to deploy a correction, first undo it with \`skep stack rollback ${Stack}\``;
+  await throwUnlessDone(session, outcome, note);
+  return release;
+}
+
+// A release that has failed is "done" too, once its services are back. The callers describe the failure.
+function releaseChange(release: ReleaseJson): ChangeState {
+  const { Progress: steps = [] } = release;
+  const isActive = isReleaseInProgress(release) || steps.some(({ State }) => State === "working");
+  if (!isActive) return { kind: "done" };
+  return { kind: "working", blockers: steps.map(({ Blocker }) => Blocker) };
 }
 
 /** Resolves with the finished release, or rejects with a description of its failure. */
@@ -48,8 +60,9 @@ export async function followRelease(
   session: Session,
   created: ReleaseJson,
   isQuiet: boolean,
+  graceMs?: GracePeriods,
 ): Promise<ReleaseJson> {
-  const release = await awaitRelease(session, created, isQuiet);
+  const release = await awaitRelease(session, created, isQuiet, graceMs);
   session.setUnfinished?.(release.Failure && `release ${release.Number} has failed`);
   if (release.Failure === undefined) return release;
   await warnOfObsoleteTasks(session, "stack", release.Stack);

@@ -15,6 +15,7 @@ import { awaitRelease, hasMigration, migrationNote, notRolledBackNotes } from ".
 import { planRollback } from "./rollback/plan-rollback.ts";
 import type { RollbackFlags } from "./rollback/rollback-run.ts";
 import {
+  gracePeriodsOf,
   parseWaitTimeout,
   showAndAwaitRelease,
   submitRelease,
@@ -94,7 +95,7 @@ async function undoRunningDeploy(
   session.print(`Undoing ${title}, which was being deployed`);
   const ended = flags.detach
     ? undefined
-    : await awaitRelease(session, release, flags.quiet ?? false);
+    : await awaitRelease(session, release, flags.quiet ?? false, gracePeriodsOf(flags));
   if (ended) await warnOfObsoleteTasks(session, "stack", release.Stack);
   const stuck = ended?.Progress?.find(({ State }) => State === "failed");
   for (const line of ended ? notRolledBackNotes(ended) : []) session.warn(line);

@@ -2,16 +2,16 @@ import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { Interrupted } from "../exit-code.ts";
 import { Progress } from "../output/progress.ts";
-import { pause } from "../pause.ts";
 import { withRetry } from "../retry-request.ts";
+import { awaitOutcome, routesOfServices } from "../rollout/await-outcome.ts";
 import { findOutages, type ServiceOutage } from "../rollout/outages.ts";
+import type { ChangeState, GracePeriods, Outcome } from "../rollout/outcome.ts";
 import { warnOfObsoleteTasks } from "../rollout/unconfirmed-stops.ts";
 import type { Session } from "../session.ts";
 import { listServicesWithStatus } from "../stacks/stack-state.ts";
 import { escapeControlInLines } from "../text/escape-control.ts";
 import { warnOfConflicts } from "./file-conflicts.ts";
 
-const pollMs = 300;
 /** Grace period for a service whose task is being replaced. It must then stay up for `stableMs`. */
 const recoveryGraceMs = 15_000;
 const stableMs = 5_000;
@@ -21,6 +21,7 @@ export interface ServingCheckOptions {
   readonly isUnchanged: boolean;
   /** How long a service may make no progress. 0 means only report, without waiting or failing. */
   readonly timeoutMs: number;
+  readonly graceMs: GracePeriods;
   /** Services excluded from this deploy. Their state cannot fail it. */
   readonly untouched: readonly string[];
   /** A recent service listing, to save a request if nothing has changed since. */
@@ -38,12 +39,13 @@ export async function reportServing(
 ): Promise<boolean> {
   const { isUnchanged, timeoutMs } = options;
   const title = `${release.Number} of stack ${release.Stack}`;
-  const [services, caveat] = await Promise.all([
+  const [{ outcome, services }, caveat] = await Promise.all([
     waitUntilSettled(session, release, options),
     isUnchanged ? undefined : warnOfObsoleteTasks(session, "stack", release.Stack),
   ]);
   await warnOfConflicts(session, services);
   const outages = findOutages(release, services);
+  const lacksRoutes = outcome.kind === "blocked" && outcome.part === "routes";
   const brokenBefore = isUnchanged
     ? []
     : release.Services.filter(({ WasBroken }) => WasBroken).map(({ Name }) => Name);
@@ -56,6 +58,7 @@ export async function reportServing(
     const caveats = [
       ...(brokenBefore.length > 0 ? [`tasks of ${brokenBefore.join(", ")} are still broken`] : []),
       ...(warnings.length > 0 ? ["Skep has not seen all its routes work"] : []),
+      ...(lacksRoutes ? ["not all proxies have its routes"] : []),
       ...(caveat ? [caveat] : []),
     ];
     const state = caveats.length > 0 ? `deployed, but ${caveats.join(", and ")}` : "serving";
@@ -66,6 +69,7 @@ export async function reportServing(
     ? `No changes, but release ${title} is not serving:`
     : `Release ${title} is deployed, but not serving:`;
   const lines = [head, ...outages.map(outageText)];
+  if (outcome.kind === "blocked" && outcome.part === "tasks") lines.push(...outcome.causes);
   if (outages.every(({ name }) => brokenBefore.includes(name)))
     lines.push("That was broken before this release, so all its changes stay.");
   const text = escapeControlInLines(lines.join("\n"));
@@ -101,38 +105,42 @@ async function waitUntilSettled(
   session: Session,
   release: ReleaseJson,
   options: ServingCheckOptions,
-): Promise<ServiceJson[]> {
-  const { timeoutMs, recentServices } = options;
+): Promise<{ outcome: Outcome; services: ServiceJson[] }> {
+  const { timeoutMs, graceMs, recentServices } = options;
   const progress = new Progress(session);
-  let services =
+  let unused =
     recentServices && findOutages(release, recentServices).length === 0
       ? recentServices
-      : await readServices(session, release);
+      : undefined;
   let lastProgressAtMs = session.now();
-  // A crash-looping service may happen to be up right now.
-  const isCrashLooping = unverifiedServices(release, services, options).some(
-    ({ Standing }) => Standing?.State === "crashing",
-  );
-  let stableAtMs = isCrashLooping ? lastProgressAtMs + stableMs : 0;
-  while (timeoutMs > 0) {
-    const nowMs = session.now();
+  let stableAtMs: number | undefined;
+  const changeOf = (services: ServiceJson[], nowMs: number): ChangeState => {
+    // A crash-looping service may happen to be up right now.
+    const isCrashLooping = unverifiedServices(release, services, options).some(
+      ({ Standing }) => Standing?.State === "crashing",
+    );
+    stableAtMs ??= isCrashLooping ? nowMs + stableMs : 0;
     const down = findOutages(release, services).filter((outage) => failsDeploy(outage, options));
-    if (down.length === 0 && nowMs >= stableAtMs) break;
-    if (down.length > 0) {
-      const isStarting = down.every(({ service }) => service?.Standing?.State === "starting");
-      // `OnSchedule` means that the wait is expected, as during a pull or a volume transfer.
-      if (isStarting && down.every(({ service }) => service?.Standing?.OnSchedule))
-        lastProgressAtMs = nowMs;
-      const limitMs = isStarting ? timeoutMs : Math.min(timeoutMs, recoveryGraceMs);
-      if (nowMs - lastProgressAtMs >= limitMs) break;
-      stableAtMs = nowMs + stableMs;
-      progress.show(down.map(({ name }) => `${name}: waiting for it to serve`));
-    }
-    if (!(await pause(session.interrupted, pollMs)))
-      throw new Interrupted("interrupted: `skep status` shows how the services stand");
-    services = await readServices(session, release);
-  }
-  return services;
+    if (down.length === 0) return { kind: nowMs >= stableAtMs ? "done" : "working" };
+    const standings = down.map(({ service }) => service?.Standing);
+    const isStarting = standings.every((standing) => standing?.State === "starting");
+    // `OnSchedule` means that the wait is expected, as during a pull or a volume transfer.
+    if (isStarting && standings.every((standing) => standing?.OnSchedule)) lastProgressAtMs = nowMs;
+    const limitMs = isStarting ? timeoutMs : Math.min(timeoutMs, recoveryGraceMs);
+    if (nowMs - lastProgressAtMs >= limitMs) return { kind: "done" }; // The caller reports the outages.
+    stableAtMs = nowMs + stableMs;
+    progress.show(down.map(({ name }) => `${name}: waiting for it to serve`));
+    return { kind: "working", blockers: standings.map((standing) => standing?.Blocker) };
+  };
+  const observe = async () => {
+    const value = unused ?? (await listServicesWithStatus(session, release.Stack));
+    unused = undefined;
+    if (timeoutMs === 0) return { change: { kind: "done" } as const, value };
+    return { change: changeOf(value, session.now()), routes: routesOfServices(value), value };
+  };
+  const { outcome, value: services } = await awaitOutcome(session, observe, { graceMs });
+  if (outcome !== undefined) return { outcome, services };
+  throw new Interrupted("interrupted: `skep status` shows how the services stand");
 }
 
 /** The services whose health this release did not verify. */

@@ -5,6 +5,7 @@ import { invalid } from "../../project/values/values.ts";
 import { redactDiff, type ValueFlags, withValueFlag } from "../output/redact-values.ts";
 import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { defaultStackHelp, stackAndReleases } from "../project/stack-and-services.ts";
+import { awaitRoutes } from "../rollout/await-outcome.ts";
 import { warnOfObsoleteTasks } from "../rollout/unconfirmed-stops.ts";
 import { type OpenSession, printList, type Session } from "../session.ts";
 import { getRelease, listReleases } from "../stacks/release-calls.ts";
@@ -84,6 +85,7 @@ async function history(
     if (!isQuiet && isReleaseInProgress(release))
       session.print(`Waiting for release ${awaited} of stack ${stack}`);
     await followRelease(session, release, isQuiet);
+    await awaitRoutes(session, ({ Stack }) => Stack === stack);
     const caveat = await warnOfObsoleteTasks(session, "stack", stack);
     const outcome = caveat ? `is deployed, but ${caveat}` : "has succeeded";
     if (!isQuiet) return session.print(`Release ${awaited} of stack ${stack} ${outcome}.`);

@@ -8,27 +8,35 @@ import { serviceNameOf } from "../../project/names.ts";
 import { type ChangeGuardFlags, withChangeGuardFlags } from "../guard/choose-action.ts";
 import { guardShutdown } from "../guard/guarded-writes.ts";
 import { Progress } from "../output/progress.ts";
-import { adaptivePollDelay } from "../pause.ts";
+import { pause } from "../pause.ts";
 import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { namesInStack, stackAndServices } from "../project/stack-and-services.ts";
 import { withRetry } from "../retry-request.ts";
+import {
+  awaitOutcome,
+  type Observation,
+  routesOfServices,
+  type WaitLimits,
+} from "../rollout/await-outcome.ts";
 import { convergenceOf } from "../rollout/convergence.ts";
 import { isJob } from "../rollout/evaluate-service.ts";
+import type { ChangeState } from "../rollout/outcome.ts";
 import { isOnlyOnDownNodes, tasksByNode, warnOfUnreachable } from "../rollout/unconfirmed-stops.ts";
 import { filterQuery, type OpenSession, type Session } from "../session.ts";
 import { getRelease, listReleases } from "../stacks/release-calls.ts";
 import { listStackServices } from "../stacks/stack-state.ts";
+import { escapeControl } from "../text/escape-control.ts";
 import { startOutcome } from "./start-outcome.ts";
-import { parseWaitTimeout } from "./submit.ts";
+import { defaultTimeout, gracePeriodsOf, parseWaitTimeout } from "./submit.ts";
 
 type Verb = "stop" | "start";
 
 interface Flags extends ProjectFlags, ChangeGuardFlags {
   readonly detach?: boolean;
-  readonly waitTimeout: string;
+  readonly waitTimeout?: string;
 }
 
-const pollMs = 200;
+const reactionMs = 200;
 const descriptions = {
   stop: "Stop the tasks of a stack; its services, releases, logs and data stay",
   start: "Start the services that `stack stop` has stopped",
@@ -42,7 +50,10 @@ export function addStopAndStart(stack: Command, open: OpenSession): void {
       .description(descriptions[verb])
       .argument("[name...]", "services of the project; or a stack, and services of that")
       .option("-d, --detach", "do not wait, and so ignore the order of depends_on")
-      .option("--wait-timeout <duration>", "maximum time to wait for the services", "10m");
+      .option(
+        "--wait-timeout <duration>",
+        `maximum time to wait for the services (default: ${defaultTimeout})`,
+      );
     if (verb === "stop") withChangeGuardFlags(command);
     withProjectFlags(command).action((words: string[], flags: Flags) =>
       stopOrStart(open(), verb, words, flags),
@@ -90,6 +101,7 @@ async function stopOrStart(
       ? await guardShutdown(session, flags, async () => ({ StoppedServices: chosen }))
       : {};
   const untilMs = session.now() + timeoutMs;
+  const limits = { untilMs, graceMs: gracePeriodsOf(flags) };
   const unfinished: string[] = [];
   const skipped: string[] = [];
   const isBlocking = (name: string) =>
@@ -107,7 +119,7 @@ async function stopOrStart(
       session.print(`${verb === "stop" ? "Stopping" : "Starting"} service ${name}`);
     }
     for (const name of flags.detach ? [] : group) {
-      if (!(await waitFor(session, verb, name, untilMs, awaited.get(name)))) unfinished.push(name);
+      if (!(await waitFor(session, verb, name, limits, awaited.get(name)))) unfinished.push(name);
     }
   }
   if (skipped.length > 0)
@@ -116,7 +128,7 @@ async function stopOrStart(
     );
   if (unfinished.length === 0 || session.interrupted.aborted) return;
   const hint = `see \`skep stack ps ${stack}\` and \`skep stack logs ${stack}\``;
-  const when = session.now() > untilMs ? ` within ${flags.waitTimeout}` : "";
+  const when = session.now() > untilMs ? ` within ${flags.waitTimeout ?? defaultTimeout}` : "";
   throw new Error(`${unfinished.join(", ")} did not ${verb}${when}; ${hint}`);
 }
 
@@ -168,38 +180,45 @@ async function waitFor(
   session: Session,
   verb: Verb,
   name: string,
-  untilMs: number,
+  limits: WaitLimits,
   previousTaskIds?: readonly string[],
 ): Promise<boolean> {
   const { client, interrupted } = session;
   const progress = new Progress(session);
-  const pause = adaptivePollDelay(interrupted, pollMs);
-  while (!interrupted.aborted && (await pause())) {
-    const [service, tasks, nodes] = await withRetry(session, () =>
-      Promise.all([
-        client.services.inspect(name, { status: true }),
-        client.tasks.list({ filters: filterQuery([], { service: [name] }) }),
-        client.nodes.list(),
-      ]),
-    );
+  const observe = async (): Promise<Observation<undefined>> => {
+    const [service, tasks, nodes] = await Promise.all([
+      client.services.inspect(name, { status: true }),
+      client.tasks.list({ filters: filterQuery([], { service: [name] }) }),
+      client.nodes.list(),
+    ]);
     const wasReverted = verb === "stop" ? !service.Stopped : service.Stopped;
     if (wasReverted)
       throw new Error(`somebody else has ${service.Stopped ? "stopped" : "started"} ${name} again`);
-    if (verb === "stop" && hasStopped(session, name, tasks, nodes)) return true;
-    if (verb === "start") {
-      const { isUp, errors } = convergenceOf(service, tasks, nodes);
-      const outcome = startOutcome({
-        status: service.Standing,
-        isUp: isUp || isJob(service.Spec),
-        isAwaited: previousTaskIds !== undefined,
-        hasNewTask: tasks.some(({ ID }) => !previousTaskIds?.includes(ID)),
-      });
-      if (outcome === "done") return true;
-      progress.show(errors.map((text) => `${name} ${text}`));
-      if (outcome === "failed") break;
+    if (verb === "stop") {
+      const kind = hasStopped(session, name, tasks, nodes) ? "done" : "working";
+      return { change: { kind }, value: undefined };
     }
-    if (session.now() > untilMs) break;
-  }
+    const { isUp, errors } = convergenceOf(service, tasks, nodes);
+    const state = startOutcome({
+      status: service.Standing,
+      isUp: isUp || isJob(service.Spec),
+      isAwaited: previousTaskIds !== undefined,
+      hasNewTask: tasks.some(({ ID }) => !previousTaskIds?.includes(ID)),
+    });
+    if (state !== "done") progress.show(errors.map((text) => `${name} ${text}`));
+    const changes: Record<typeof state, ChangeState> = {
+      done: { kind: "done" },
+      failed: { kind: "failed", message: `${name} has failed` },
+      waiting: { kind: "working", blockers: [service.Standing?.Blocker] },
+    };
+    return { change: changes[state], routes: routesOfServices([service]), value: undefined };
+  };
+  // The leader needs a moment to act on the request. Until then, the tasks show the earlier state.
+  if (!(await pause(interrupted, reactionMs))) return false;
+  const { outcome } = await awaitOutcome(session, observe, limits);
+  if (outcome?.kind !== "blocked") return outcome?.kind === "serving";
+  if (outcome.part === "routes") return true;
+  for (const cause of outcome.causes) session.warn(escapeControl(cause));
   return false;
 }
 

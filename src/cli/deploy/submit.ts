@@ -25,6 +25,7 @@ import { mayAsk } from "../input/confirm.ts";
 import { jsonOption } from "../output/json-option.ts";
 import { redactDiff, type ValueFlags, withValueFlag } from "../output/redact-values.ts";
 import { reportUncheckedImages } from "../plan/unchecked-images.ts";
+import { type GracePeriods, releaseGraceMs } from "../rollout/outcome.ts";
 import type { Session, WaitFlags } from "../session.ts";
 import { withDelegatedLogins } from "../stacks/delegate-logins.ts";
 import { createRelease } from "../stacks/release-calls.ts";
@@ -41,7 +42,8 @@ export const defaultTimeout = "10m";
 /** The flags that `deploy`, `env` and `rollback` share. */
 export interface ReleaseFlags extends ValueFlags, WaitFlags, ChangeGuardFlags {
   readonly prune?: boolean;
-  readonly waitTimeout: string;
+  /** If it is given, the command waits that long even for a service that is blocked. */
+  readonly waitTimeout?: string;
 }
 
 export function withReleaseFlags(command: Command): Command {
@@ -52,8 +54,7 @@ export function withReleaseFlags(command: Command): Command {
     .option("-q, --quiet", "show only the outcome")
     .option(
       "--wait-timeout <duration>",
-      "roll back if a service makes no progress for this time",
-      defaultTimeout,
+      `roll back if a service makes no progress for this time (default: ${defaultTimeout})`,
     );
 }
 
@@ -65,10 +66,17 @@ export function withPruneFlag(command: Command): Command {
 }
 
 /** Validates `--wait-timeout` and returns it in nanoseconds. Throws INVALID_ARGUMENT. */
-export function parseWaitTimeout({ waitTimeout }: ReleaseFlags): number {
+export function parseWaitTimeout({
+  waitTimeout = defaultTimeout,
+}: Pick<ReleaseFlags, "waitTimeout">): number {
   const nanos = parseDuration("--wait-timeout", waitTimeout);
   if (nanos >= 1e9 && nanos <= 7 * 24 * 3600e9) return nanos;
   throw invalid("--wait-timeout", waitTimeout, "between 1s and 168h");
+}
+
+/** How long a blocker may last. A user who gives `--wait-timeout` has chosen to wait that long. */
+export function gracePeriodsOf({ waitTimeout }: Pick<ReleaseFlags, "waitTimeout">): GracePeriods {
+  return waitTimeout === undefined ? releaseGraceMs : {};
 }
 
 /** Retries `run` if the leader reports that the stack has changed since `run` read it. */
@@ -189,9 +197,14 @@ export async function showAndAwaitRelease(
     looksSame && plan !== undefined && reportUncheckedImages(session, plan);
   session.printJson?.(Unchanged ? [] : changesOfRelease(release));
   const shouldWait = !flags.dryRun && !flags.detach;
-  const waitTimeout = flags.waitTimeout ?? defaultTimeout;
-  const timeoutMs = shouldWait ? parseWaitTimeout({ waitTimeout }) / 1e6 : 0;
-  const checkOptions = { isUnchanged: Unchanged && !hasUncheckedImages, timeoutMs, untouched };
+  const timeoutMs = shouldWait ? parseWaitTimeout(flags) / 1e6 : 0;
+  const graceMs = gracePeriodsOf(flags);
+  const checkOptions = {
+    isUnchanged: Unchanged && !hasUncheckedImages,
+    timeoutMs,
+    graceMs,
+    untouched,
+  };
   if (Unchanged) {
     await reportServing(session, release, { ...checkOptions, recentServices });
     return false;
@@ -207,7 +220,7 @@ export async function showAndAwaitRelease(
   if (!flags.quiet && changes !== "") session.print(changes);
   if (flags.detach) return false;
   const ended = await withDelegatedLogins(session, release, () =>
-    followRelease(session, release, flags.quiet ?? false),
+    followRelease(session, release, flags.quiet ?? false, graceMs),
   );
   return await reportServing(session, ended, checkOptions);
 }

@@ -15,6 +15,7 @@ import { objectNames, taskLabel } from "../output/tasks.ts";
 import { pause } from "../pause.ts";
 import { withRetry } from "../retry-request.ts";
 import { hasEnded } from "../rollout/evaluate-service.ts";
+import { waitForRestarts } from "../rollout/wait-for-restarts.ts";
 import { filterQuery, type OpenSession, type Session } from "../session.ts";
 import { awaitAddressesGone } from "../swarm/swarm-address.ts";
 import { escapeControl } from "../text/escape-control.ts";
@@ -37,6 +38,8 @@ interface DrainWait {
    * also suppresses the warning about unused volumes.
    */
   readonly blockedAdvice?: string;
+  /** Also wait for the moved services to run on their new nodes. Commands that drain as one step check that later. */
+  readonly awaitsServices?: boolean;
 }
 
 const pollMs = 250;
@@ -76,7 +79,8 @@ export function addNodeDrain(node: Command, open: OpenSession): void {
       const Labels = { ...Spec.Labels, [drainLabel.key]: drainLabel.value };
       const body = { ...Spec, Availability: "drain" as const, ...(stopBlocked && { Labels }) };
       await session.client.nodes.update(ID, body, { version: Version.Index });
-      if (wait === true) await waitUntilEmpty(session, ID, name, { timeoutMs });
+      if (wait === true)
+        await waitUntilEmpty(session, ID, name, { timeoutMs, awaitsServices: true });
       else await reportVolumes(session, ID, name);
       session.print(name);
     });
@@ -109,7 +113,7 @@ export async function waitUntilEmpty(
   session: Session,
   nodeId: string,
   name: string,
-  { timeoutMs, idleMs = defaultTimeoutMs, blockedAdvice }: DrainWait,
+  { timeoutMs, idleMs = defaultTimeoutMs, blockedAdvice, awaitsServices }: DrainWait,
 ): Promise<void> {
   const progress = new Progress(session);
   const services = new Set<string>();
@@ -135,7 +139,11 @@ export async function waitUntilEmpty(
       warnOfStayingVolumes(session, name, staying);
       if (blockedAdvice === undefined) warnOfUnusedVolumes(session, name, unused);
       await awaitAddressesGone(session, nodeId);
-      return await warnOfUnplaced(session, services);
+      const unplaced = await warnOfUnplaced(session, services);
+      const isMoved = ({ ID }: { ID: string }) => services.has(ID) && !unplaced.includes(ID);
+      const untilMs = startMs + (timeoutMs ?? idleMs);
+      if (awaitsServices) await waitForRestarts(session, isMoved, { untilMs });
+      return;
     }
     if (stuck.length === 0) lastUnblockedAtMs = session.now();
     if (session.now() - lastUnblockedAtMs > decisionMs) {
@@ -235,8 +243,8 @@ function volumesPhrase(volumes: readonly ClusterVolumeJson[]): string {
   return `the volume${volumes.length > 1 ? "s" : ""} ${volumes.map(({ ID }) => ID).join(", ")}`;
 }
 
-// Warns of tasks that had to leave the node and do not fit on any other.
-async function warnOfUnplaced(session: Session, services: ReadonlySet<string>): Promise<void> {
+// Warns of tasks that had to leave the node and do not fit on any other. Returns the IDs of their services.
+async function warnOfUnplaced(session: Session, services: ReadonlySet<string>): Promise<string[]> {
   const tasks = await session.client.tasks.list({
     filters: filterQuery([], { "desired-state": ["running"] }),
   });
@@ -244,9 +252,10 @@ async function warnOfUnplaced(session: Session, services: ReadonlySet<string>): 
     ({ ServiceID, NodeID, Status }) =>
       services.has(ServiceID ?? "") && (NodeID ?? "") === "" && (Status.Err ?? "") !== "",
   );
-  if (unplaced.length === 0) return;
+  if (unplaced.length === 0) return [];
   const names = await objectNames(session);
   for (const task of unplaced) {
     session.warn(`${taskLabel(task, names.services)} has no node: ${task.Status.Err ?? ""}`);
   }
+  return unplaced.map(({ ServiceID = "" }) => ServiceID);
 }

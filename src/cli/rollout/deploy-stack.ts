@@ -20,6 +20,7 @@ import { formatUserError, type Session } from "../session.ts";
 import { delegateRegistryLogins } from "../stacks/delegate-logins.ts";
 import { requirePortAddresses, withExplicitHostIps } from "./bound-ports.ts";
 import { canFailPermanently } from "./jobs.ts";
+import { releaseGraceMs } from "./outcome.ts";
 import { removeService } from "./unconfirmed-stops.ts";
 import { waitForService } from "./wait.ts";
 import { waitForDependencies } from "./wait-for-dependencies.ts";
@@ -33,6 +34,8 @@ export interface DeployOptions {
   readonly quiet: boolean;
   /** Maximum time to wait for each dependency, and with `detach` for the jobs. */
   readonly waitTimeoutMs: number;
+  /** The user has chosen that time, so a blocked dependency does not end the wait earlier. */
+  readonly hasOwnTimeout?: boolean;
   /** Request options from the change guard, added to each write. */
   readonly extras?: RequestExtras;
 }
@@ -72,11 +75,12 @@ export async function deployStack(
     secrets: await putFiles(session, "secret", plan.secrets, options.extras),
     configs: await putFiles(session, "config", plan.configs),
   };
+  const graceMs = options.hasOwnTimeout ? {} : releaseGraceMs;
   const deployed = new Map<string, string>();
   const steps = plan.services.map((step) => withVersions(step, ids));
   const stopped = new Map<string, ServiceJson>();
   for (const [index, step] of steps.entries()) {
-    await waitForDependencies(session, step, deployed, options.waitTimeoutMs);
+    await waitForDependencies(session, step, deployed, options.waitTimeoutMs, graceMs);
     if (session.interrupted.aborted) {
       throw new Error(`interrupted: service ${step.name} and those after it were not deployed`);
     }
@@ -93,7 +97,7 @@ export async function deployStack(
     );
   }
   const { quiet, detach, awaitsJobs = false } = options;
-  const untilMs = detach ? session.now() + options.waitTimeoutMs : Number.POSITIVE_INFINITY;
+  const untilMs = detach ? session.now() + options.waitTimeoutMs : undefined;
   // Jobs come first, because other services may never become healthy after a job has failed.
   const jobs = steps.filter(canFailPermanently);
   const others = steps.filter((step) => !canFailPermanently(step));

@@ -6,13 +6,11 @@ import type { TaskJson } from "../../api/wire/task.ts";
 import { defined } from "../../base/defined.ts";
 import type { Dependency } from "../../project/schema/dependencies.ts";
 import { Progress as ShownProgress } from "../output/progress.ts";
-import { pause } from "../pause.ts";
 import { filterQuery, type Session } from "../session.ts";
+import { awaitOutcome, type Observation, throwUnlessDone } from "./await-outcome.ts";
 import { convergenceOf } from "./convergence.ts";
 import { observeService } from "./observe.ts";
-import { buildTaskError } from "./task-failure.ts";
-
-const pollMs = 300;
+import type { GracePeriods } from "./outcome.ts";
 
 /** The state of a `depends_on` condition. `failed` is the reason why it can no longer be fulfilled. */
 export type ConditionState =
@@ -22,40 +20,43 @@ export type ConditionState =
 
 /**
  * Waits until the dependencies of a service fulfil their conditions. `deployed` has the IDs of the services deployed so
- * far. Rejects when a condition fails or takes too long. Ctrl-C ends the waiting.
+ * far. Rejects when a condition fails, is blocked or takes too long. Ctrl-C ends the waiting.
  */
 export async function waitForDependencies(
   session: Session,
   step: { readonly name: string; readonly dependsOn: readonly Dependency[] },
   deployed: ReadonlyMap<string, string>,
   timeoutMs: number,
+  graceMs: GracePeriods,
 ): Promise<void> {
   for (const { service, condition } of step.dependsOn) {
     const id = deployed.get(service);
     if (condition === undefined || id === undefined) continue;
     let deadlineMs = session.now() + timeoutMs;
     const progress = new ShownProgress(session);
-    for (;;) {
-      const conditionState = await fetchConditionState(session, id, condition);
-      if (conditionState === "fulfilled") break;
-      if (conditionState !== "waiting") {
-        throw await buildTaskError(
-          session,
-          `service ${step.name} waits for ${service}: ${conditionState.failed}`,
-          conditionState.taskId,
-        );
+    const observe = async (): Promise<Observation<undefined>> => {
+      const { service: dependency, tasks, nodes } = await observeService(session, id);
+      const state = evaluateCondition(condition, dependency, tasks, nodes);
+      const value = undefined;
+      if (state === "fulfilled") return { change: { kind: "done" }, value };
+      if (state !== "waiting") {
+        const message = `service ${step.name} waits for ${service}: ${state.failed}`;
+        return { change: { kind: "failed", message, taskId: state.taskId }, value };
       }
       const { notes, isCopying } = await fetchWaitReasons(session, id);
       // Time spent on transferring a volume does not count.
       if (isCopying) deadlineMs = session.now() + timeoutMs;
       if (session.now() > deadlineMs) {
-        throw new Error(
-          `service ${step.name} waited ${timeoutMs / 1000} s for ${service} (${condition}); see \`skep service ps ${service}\`, and deploy again`,
-        );
+        const message = `service ${step.name} waited ${timeoutMs / 1000} s for ${service} (${condition}); see \`skep service ps ${service}\`, and deploy again`;
+        return { change: { kind: "failed", message }, value };
       }
       progress.show([`Waiting for service ${service} (${condition})`, ...notes]);
-      if (!(await pause(session.interrupted, pollMs))) return;
-    }
+      return { change: { kind: "working", blockers: [dependency.Standing?.Blocker] }, value };
+    };
+    const { outcome } = await awaitOutcome(session, observe, { graceMs });
+    const note = `service ${step.name} is blocked by ${service}, so it and those after it were not deployed`;
+    await throwUnlessDone(session, outcome, note);
+    if (outcome === undefined) return;
   }
 }
 

@@ -2,15 +2,13 @@ import { isUpdatePaused, updateReason } from "../../api/wire/reasons.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { Progress } from "../output/progress.ts";
-import { adaptivePollDelay } from "../pause.ts";
-import { withRetry } from "../retry-request.ts";
 import type { Session } from "../session.ts";
 import { filterQuery } from "../session.ts";
+import { awaitOutcome, throwUnlessDone } from "./await-outcome.ts";
 import { hasEnded } from "./evaluate-service.ts";
-import { buildTaskError } from "./task-failure.ts";
+import { type ChangeState, serviceGraceMs } from "./outcome.ts";
 import { warnOfObsoleteTasks } from "./unconfirmed-stops.ts";
-
-const pollMs = 200;
+import { blockedNote } from "./wait.ts";
 
 /** Whether the service's update is paused, or waits for its canary. */
 export function isUpdateHeld(service: ServiceJson): boolean {
@@ -31,26 +29,29 @@ export async function waitForAddedReplicas(
 ): Promise<void> {
   const addedCount = replicas - (before.Spec.Mode.Replicated?.Replicas ?? 0);
   const progress = new Progress(session);
-  const pause = adaptivePollDelay(session.interrupted, pollMs);
   if (addedCount < 0) await warnOfObsoleteTasks(session, "service", before.Spec.Name);
   if (addedCount <= 0) return;
-  do {
-    const tasks = await withRetry(session, () => tasksInSlots(session, before.ID));
+  const observe = async () => {
+    const { Standing } = await session.client.services.inspect(before.ID, { status: true });
+    const tasks = await tasksInSlots(session, before.ID);
     const added = tasks.filter(({ Slot }) => !previousSlots.has(Slot));
     const running = added.filter(({ Status }) => Status.State === "running").length;
     progress.show([
       `added replicas: ${running} out of ${addedCount} tasks`,
       ...new Set(added.flatMap(({ Status }) => Status.Err || [])),
     ]);
-    if (running >= addedCount) return;
     const ended = added.find(hasEnded);
-    if (ended)
-      throw await buildTaskError(
-        session,
-        `an added replica of service ${before.Spec.Name} has ended`,
-        ended.ID,
-      );
-  } while (await pause());
+    const message = `an added replica of service ${before.Spec.Name} has ended`;
+    const unfinished: ChangeState = ended
+      ? { kind: "failed", message, taskId: ended.ID }
+      : { kind: "working", blockers: [Standing?.Blocker] };
+    return {
+      change: running >= addedCount ? ({ kind: "done" } as const) : unfinished,
+      value: undefined,
+    };
+  };
+  const { outcome } = await awaitOutcome(session, observe, { graceMs: serviceGraceMs });
+  await throwUnlessDone(session, outcome, blockedNote(before));
 }
 
 /** The tasks of a service, without those of slots that were scaled away. */

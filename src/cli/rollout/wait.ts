@@ -2,16 +2,19 @@ import { updateReason } from "../../api/wire/reasons.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { isScheduled } from "../../project/values/skep-labels.ts";
 import { Progress } from "../output/progress.ts";
-import { adaptivePollDelay } from "../pause.ts";
-import { withRetry } from "../retry-request.ts";
 import type { Session } from "../session.ts";
+import {
+  awaitOutcome,
+  type Observation,
+  routesOfServices,
+  throwUnlessDone,
+} from "./await-outcome.ts";
 import { type Convergence, convergenceOf } from "./convergence.ts";
 import { isJob } from "./evaluate-service.ts";
 import { observeService } from "./observe.ts";
-import { buildTaskError } from "./task-failure.ts";
+import { type ChangeState, serviceGraceMs } from "./outcome.ts";
 import { awaitStops, hostnamesOf, type NodeTasks, warnOfUnreachable } from "./unconfirmed-stops.ts";
 
-const pollMs = 200;
 const defaultMonitorMs = 5_000;
 /** With the default heartbeat, a node partitioned before the command started is marked down within this time. */
 const nodeTimeoutMs = 17_000;
@@ -23,61 +26,78 @@ export interface WaitOptions {
   /** The command forces new tasks, so a scheduled job runs immediately. */
   readonly force?: boolean;
   /** Deadline after which the wait stops without an error, as on Ctrl-C. */
-  readonly untilMs?: number;
+  readonly untilMs?: number | undefined;
 }
 
 /**
- * Waits until the service has converged and is stable, and shows the progress. Ctrl-C ends only the waiting.
- * It does not wait for a job that runs on a schedule.
- * Rejects when a job or task has failed permanently, and when the update was paused, or rolled back without `options.rollback`.
+ * Waits until the service has converged, is stable and has its routes, and shows the progress. Ctrl-C ends only the
+ * waiting. It does not wait for a job that runs on a schedule. Rejects when the service is blocked, when a job or task has
+ * failed permanently, and when the update was paused, or rolled back without `options.rollback`.
  */
 export async function waitForService(
   session: Session,
   serviceId: string,
   options: WaitOptions,
 ): Promise<void> {
+  const { quiet, untilMs } = options;
   const progress = new Progress(session);
-  const stopsDueMs = Math.min(
-    session.now() + nodeTimeoutMs,
-    options.untilMs ?? Number.POSITIVE_INFINITY,
-  );
-  let stableSince: number | undefined;
+  const stopsDueMs = Math.min(session.now() + nodeTimeoutMs, untilMs ?? Number.POSITIVE_INFINITY);
+  let stableSinceMs: number | undefined;
   let rollbackReason: string | undefined;
-  const pause = adaptivePollDelay(session.interrupted, pollMs);
-  for (;;) {
-    const { service, tasks, nodes } = await withRetry(session, () =>
-      observeService(session, serviceId),
-    );
+  const observe = async (): Promise<Observation<[ServiceJson, Convergence?]>> => {
+    const { service, tasks, nodes } = await observeService(session, serviceId);
+    const awaitsSchedule = isScheduled(service.Spec.Labels ?? {}) && options.force !== true;
+    if (service.Stopped || awaitsSchedule) return { change: { kind: "done" }, value: [service] };
     const state = convergenceOf(service, tasks, nodes);
-    if (service.Stopped) return session.print(`Service ${service.Spec.Name} is stopped`);
-    if (isScheduled(service.Spec.Labels ?? {}) && options.force !== true) return;
-    if (!options.quiet) progress.show(progressLines(state, session.terminal));
-    await throwIfFailed(session, service, state, tasks.length > 0);
-    stableSince = state.converged ? (stableSince ?? session.now()) : undefined;
-    const { Spec, UpdateStatus } = service;
+    if (!quiet) progress.show(progressLines(state, session.terminal));
+    stableSinceMs = state.converged ? (stableSinceMs ?? session.now()) : undefined;
     // The message has the reason only while the rollback runs.
-    if (UpdateStatus?.State === "rollback_started") rollbackReason = UpdateStatus.Message;
-    const monitorNanos = Spec.UpdateConfig?.Monitor ?? defaultMonitorMs * 1e6;
-    const monitorMs = isJob(Spec) ? 0 : monitorNanos / 1e6;
-    const stable = stableSince !== undefined && session.now() - stableSince >= monitorMs;
-    // The leader has already monitored a finished update. Do not wait for tasks that fit on no node.
-    const isUpdateDone = state.updateEnded && (state.converged || state.lacksOnlyNodes);
-    if (state.settled && (stable || isUpdateDone)) {
-      if (state.rollback && options.rollback !== true) {
-        throw new Error(`service rolled back: ${rollbackReason ?? UpdateStatus?.Message ?? ""}`);
-      }
-      // Wait for the old tasks to stop. With --quiet, check only once.
-      const stops = await awaitStops(session, service.ID, options.quiet ? 0 : stopsDueMs);
-      return reportEnd(session, service, state, stops, options);
-    }
-    const isLate = session.now() > (options.untilMs ?? Number.POSITIVE_INFINITY);
-    if (isLate || !(await pause())) {
-      session.print(
-        `\nOperation continuing in background.\nUse \`skep service ps ${serviceId}\` to check progress.`,
-      );
-      return;
-    }
-  }
+    if (service.UpdateStatus?.State === "rollback_started")
+      rollbackReason = service.UpdateStatus.Message;
+    const stableMs = stableSinceMs === undefined ? -1 : session.now() - stableSinceMs;
+    const change =
+      failureOf(service, state, tasks.length > 0) ??
+      changeOf(service, state, stableMs, options.rollback ? undefined : { rollbackReason });
+    return { change, routes: routesOfServices([service]), value: [service, state] };
+  };
+  // With a deadline, a service that does not run is not an error.
+  const graceMs = untilMs === undefined ? serviceGraceMs : {};
+  const { outcome, value } = await awaitOutcome(session, observe, { graceMs, untilMs });
+  const [service, state] = value;
+  await throwUnlessDone(session, outcome, blockedNote(service));
+  if (outcome === undefined)
+    return session.print(
+      `\nOperation continuing in background.\nUse \`skep service ps ${serviceId}\` to check progress.`,
+    );
+  if (service.Stopped) return session.print(`Service ${service.Spec.Name} is stopped`);
+  if (state === undefined) return;
+  // Wait for the old tasks to stop. With --quiet, check only once.
+  const stops = await awaitStops(session, service.ID, quiet ? 0 : stopsDueMs);
+  reportEnd(session, service, state, stops, options);
+}
+
+/** Says what becomes of a change that is blocked. */
+export function blockedNote({ Spec, UpdateStatus }: ServiceJson): string {
+  const undo = `; to undo the update, run "skep service rollback ${Spec.Name}"`;
+  return `service ${Spec.Name} is blocked, and the cluster keeps trying${UpdateStatus?.State === "updating" ? undo : ""}`;
+}
+
+// `stableMs` is how long the service has been converged, or -1. `unrequested` is set unless the command is a rollback.
+function changeOf(
+  { Spec, UpdateStatus, Standing }: ServiceJson,
+  state: Convergence,
+  stableMs: number,
+  unrequested: { readonly rollbackReason: string | undefined } | undefined,
+): ChangeState {
+  const monitorNanos = Spec.UpdateConfig?.Monitor ?? defaultMonitorMs * 1e6;
+  const isStable = stableMs >= (isJob(Spec) ? 0 : monitorNanos / 1e6);
+  // The leader has already monitored a finished update. Do not wait for tasks that fit on no node.
+  const isUpdateDone = state.updateEnded && (state.converged || state.lacksOnlyNodes);
+  if (!state.settled || !(isStable || isUpdateDone))
+    return { kind: "working", blockers: [Standing?.Blocker] };
+  if (!state.rollback || unrequested === undefined) return { kind: "done" };
+  const reason = unrequested.rollbackReason ?? UpdateStatus?.Message ?? "";
+  return { kind: "failed", message: `service rolled back: ${reason}` };
 }
 
 function reportEnd(
@@ -102,27 +122,26 @@ function reportEnd(
   session.print(isJob(Spec) ? "job complete" : `Service ${ID} converged`);
 }
 
-async function throwIfFailed(
-  session: Session,
+function failureOf(
   service: ServiceJson,
   state: Convergence,
   hasTasks: boolean,
-): Promise<void> {
+): ChangeState | undefined {
   // The leader is about to undo a paused rollback, unless its tasks recover. Wait for that outcome.
-  if (service.UpdateStatus?.AwaitsFallback) return;
-  if (state.updateEnded && updateReason(service)?.kind === "rollback-failed") {
-    const text = `the earlier version of service ${service.Spec.Name} does not start, so the one that ran is back`;
-    throw await buildTaskError(session, text, updateReason(service)?.taskId);
+  if (service.UpdateStatus?.AwaitsFallback) return undefined;
+  const { kind, taskId } = updateReason(service) ?? {};
+  if (state.updateEnded && kind === "rollback-failed") {
+    const message = `the earlier version of service ${service.Spec.Name} does not start, so the one that ran is back`;
+    return { kind: "failed", message, taskId };
   }
-  if (state.failure !== undefined)
-    throw await buildTaskError(session, state.failure, updateReason(service)?.taskId);
+  if (state.failure !== undefined) return { kind: "failed", message: state.failure, taskId };
   // `Standing` is the leader's evaluation of the service. Its `GivenUpTaskID` is a task that will not be restarted.
   const { Standing, JobStatus } = service;
-  if (!Standing?.Problem || JobStatus !== undefined || !state.settled) return;
+  if (!Standing?.Problem || JobStatus !== undefined || !state.settled) return undefined;
   const hasNoNode =
     service.Spec.Mode.Global !== undefined && !hasTasks && Standing.State === "down";
-  if (Standing.GivenUpTaskID !== "" || hasNoNode)
-    throw await buildTaskError(session, Standing.Problem, Standing.GivenUpTaskID);
+  if (Standing.GivenUpTaskID === "" && !hasNoNode) return undefined;
+  return { kind: "failed", message: Standing.Problem, taskId: Standing.GivenUpTaskID };
 }
 
 // Outside a terminal, only the total, the transfers of images and the errors are printed.

@@ -2,6 +2,7 @@ import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts"
 import { hasStatus } from "../../client/routes/api-error.ts";
 import type { ChangeGuardFlags } from "../guard/choose-action.ts";
 import { guardedWrite } from "../guard/guarded-writes.ts";
+import { awaitRoutes } from "../rollout/await-outcome.ts";
 import { isJob } from "../rollout/evaluate-service.ts";
 import { waitForService } from "../rollout/wait.ts";
 import { formatUserError, type Session, type WaitFlags } from "../session.ts";
@@ -27,6 +28,10 @@ export async function updateFile(
   });
   session.print(`${noun} ${name} ${Changed ? "has a new version" : "has this content already"}`);
   for (const warning of Warnings) session.warn(warning);
+  // A route's login or error page changes without an update of its service.
+  const option = noun === "secret" ? "login=" : "error-page=";
+  if (Changed && !detach)
+    await awaitRoutes(session, ({ Options }) => Options.some((text) => text.startsWith(option)));
   const problems: string[] = [];
   for (const service of UpdatedServices) {
     const { Spec } = await client.services.inspect(service);

@@ -14,7 +14,7 @@ import {
 import { planLines, timeAndAge } from "./restore-plan.ts";
 import { withUndoHint } from "./undo-hint.ts";
 import { confirmedQuery } from "./volume-texts.ts";
-import { waitForTransfer } from "./wait-for-transfer.ts";
+import { waitForTransfer, waitForUsers } from "./wait-for-transfer.ts";
 
 export interface RestoreOptions extends WaitFlags {
   readonly all?: boolean;
@@ -95,6 +95,7 @@ async function restoreSequentially(
       ? await confirmRestores(session, requested, options, attempt)
       : requested;
   const startedVolumes = new Set<string>();
+  const users: string[] = [];
   for (const restore of restores) {
     if (startedVolumes.has(restore.name)) continue;
     await attempt(async () => {
@@ -102,10 +103,13 @@ async function restoreSequentially(
       await withUndoHint(session, options.into ?? restore.name, options, async () => {
         const started = await startRestore(session, restore, options);
         for (const id of started.Volumes) startedVolumes.add(id);
-        if (options.detach !== true) await waitForTransfer(session, started, options);
+        if (options.detach !== true)
+          users.push(...(await waitForTransfer(session, started, options)));
       });
     });
   }
+  // A service may need several of the volumes, so it is awaited only after the last one.
+  await waitForUsers(session, users, options);
 }
 
 // Returns requests for exactly the planned volumes. In a terminal it shows the plans first, and asks once. Throws CANCELLED.

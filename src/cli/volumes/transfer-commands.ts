@@ -6,7 +6,7 @@ import { requiringVolumeSupport } from "./older-versions/unknown-routes.ts";
 import { parseCopy } from "./remove-volumes.ts";
 import { withUndoHint } from "./undo-hint.ts";
 import { getVolumes } from "./volume-calls.ts";
-import { progressLine, waitForTransfer } from "./wait-for-transfer.ts";
+import { progressLine, waitForTransfer, waitForUsers } from "./wait-for-transfer.ts";
 
 interface TransferOptions extends WaitFlags {
   readonly copy?: string | undefined;
@@ -26,8 +26,12 @@ export function addTransferCommands(volume: Command, open: OpenSession): void {
       .option("-q, --quiet", "do not show progress")
       .action(async (name: string, node: string, options: TransferOptions) => {
         const [session, copy] = [open(), parseCopy(options.copy)];
-        const run = () => transfer(session, verb, name, node, { ...options, copy });
+        let users: string[] = [];
+        const run = async () => {
+          users = await transfer(session, verb, name, node, { ...options, copy });
+        };
         await (verb === "use" ? withUndoHint(session, name, options, run) : run());
+        await waitForUsers(session, users, options);
       });
   add(
     "move",
@@ -42,21 +46,23 @@ export function addTransferCommands(volume: Command, open: OpenSession): void {
     .addOption(new Option("--empty", "start again with a new, empty copy").conflicts("copy"));
 }
 
+// Resolves with the users of the volumes, if it has waited for a transfer.
 async function transfer(
   session: Session,
   verb: "move" | "use",
   name: string,
   node: string,
   options: TransferOptions,
-): Promise<void> {
+): Promise<string[]> {
   const { copy, empty, alone } = options;
   const query = { node: await nodeRefOf(session, node), copy, empty, alone };
   const started = await requiringVolumeSupport(session.client.clusterVolumes[verb](name, query));
   if (started.TransferID === "") {
     // No transfer was needed, so just show where the volume is.
-    if (options.quiet === true) return;
+    if (options.quiet === true) return [];
     for (const volume of await getVolumes(session, name))
       session.print(escapeControl(progressLine(volume)));
   } else if (options.detach === true) session.print(started.Volumes.join("\n"));
-  else await waitForTransfer(session, started, options);
+  else return await waitForTransfer(session, started, options);
+  return [];
 }

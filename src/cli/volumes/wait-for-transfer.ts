@@ -1,40 +1,55 @@
 import type { ClusterVolumeJson, TransferStartedJson } from "../../api/wire/cluster-volume.ts";
 import { Progress } from "../output/progress.ts";
-import { adaptivePollDelay } from "../pause.ts";
-import { withRetry } from "../retry-request.ts";
+import { awaitOutcome } from "../rollout/await-outcome.ts";
+import type { ChangeState } from "../rollout/outcome.ts";
+import { waitForRestarts } from "../rollout/wait-for-restarts.ts";
 import type { Session } from "../session.ts";
 import { getVolumes } from "./volume-calls.ts";
 import { transferText } from "./volume-texts.ts";
-
-const pollMs = 300;
 
 /** `failed` is the reason why the transfer did not complete. */
 export type TransferOutcome = "waiting" | "done" | { readonly failed: string };
 
 /**
- * Shows progress until the volumes are active on the target node. Rejects with the reason if the transfer was rolled
- * back. Ctrl-C stops only the waiting.
+ * Shows progress until the volumes are active on the target node, and resolves with the names of their users. Rejects
+ * with the reason if the transfer was rolled back. Ctrl-C stops only the waiting.
  */
 export async function waitForTransfer(
   session: Session,
   { TransferID, Volumes }: TransferStartedJson,
-  options: { readonly quiet?: boolean } = {},
-): Promise<void> {
+  { quiet = false }: { readonly quiet?: boolean } = {},
+): Promise<string[]> {
   const progress = new Progress(session);
-  const read = async () => (await Promise.all(Volumes.map((id) => getVolumes(session, id)))).flat();
   let target: string | undefined;
-  const pause = adaptivePollDelay(session.interrupted, pollMs);
-  do {
-    const volumes = (await withRetry(session, read)).filter(({ ID }) => Volumes.includes(ID));
+  const observe = async () => {
+    const found = await Promise.all(Volumes.map((id) => getVolumes(session, id)));
+    const volumes = found.flat().filter(({ ID }) => Volumes.includes(ID));
     target ??= volumes.find(({ Transfer }) => Transfer?.ID === TransferID)?.Transfer?.Hostname;
-    const outcome = transferOutcome(TransferID, target, volumes);
-    if (typeof outcome !== "string") throw new Error(outcome.failed);
-    if (options.quiet !== true) progress.show(volumes.map(progressLine));
-    if (outcome === "done") return;
-  } while (await pause());
+    const state = transferOutcome(TransferID, target, volumes);
+    if (typeof state === "string" && !quiet) progress.show(volumes.map(progressLine));
+    const change: ChangeState =
+      typeof state === "string"
+        ? { kind: state === "done" ? "done" : "working" }
+        : { kind: "failed", message: state.failed };
+    return { change, value: volumes };
+  };
+  const { outcome, value: volumes } = await awaitOutcome(session, observe);
+  if (outcome?.kind === "failed") throw new Error(outcome.message);
+  if (outcome !== undefined) return volumes.flatMap(({ Users }) => Users);
   session.print(
     "\nOperation continuing in background.\nUse `skep volume ls --cluster` to check progress.",
   );
+  return [];
+}
+
+/** Waits until the services among `users` run again, and warns about those that do not. */
+export async function waitForUsers(
+  session: Session,
+  users: readonly string[],
+  options: { readonly quiet?: boolean },
+): Promise<void> {
+  if (users.length > 0)
+    await waitForRestarts(session, ({ Spec }) => users.includes(Spec.Name), options);
 }
 
 /** The state of a transfer. `target` is its destination node, known only if a poll saw the transfer in progress. */

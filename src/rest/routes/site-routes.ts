@@ -1,3 +1,4 @@
+import type { ProxyRoutesState } from "../../api/syntax/reasons/kinds.ts";
 import { routeOptions } from "../../api/syntax/routes/route-text.ts";
 import type { RouteCertificateJson, RouteJson, RouteListJson } from "../../api/wire/route.ts";
 import { must } from "../../base/assert.ts";
@@ -43,7 +44,7 @@ async function list({ query }: RestRequest, { backend }: RestContext): Promise<R
     anyValueMatches("name", (prefix) => (Host + Path).startsWith(prefix)) &&
     anyValueMatches("service", (service) => service === ServiceName) &&
     anyValueMatches("stack", (stack) => stack === Stack);
-  const { routes, proxies, warnings } = await backend.cluster.listRoutes({
+  const { routes, proxies, outdatedProxies, warnings } = await backend.cluster.listRoutes({
     withTraffic: queryFlag(query, "traffic"),
   });
   return ok({
@@ -54,6 +55,13 @@ async function list({ query }: RestRequest, { backend }: RestContext): Promise<R
       Ports: status?.ports ?? [],
       Problems: status?.problems ?? [],
     })),
+    ...(outdatedProxies.length > 0 && {
+      OutdatedProxies: outdatedProxies.map(({ hostname, state, problems }) => ({
+        Hostname: hostname,
+        State: state as ProxyRoutesState,
+        Problems: problems,
+      })),
+    }),
     Warnings: warnings,
   } satisfies RouteListJson);
 }

@@ -1,4 +1,5 @@
 import { readFile } from "node:fs/promises";
+import type { TaskReasonInfo } from "../../api/syntax/reasons/kinds.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { failedPrecondition } from "../../base/errors.ts";
 
@@ -6,6 +7,8 @@ const pollMs = 100;
 /** The wait is reported only after this delay, since most programs listen sooner. */
 const reportAfterMs = 3_000;
 const limitMs = 300_000;
+/** A task's status names at most this many of the ports on which it listens instead. */
+const namedPortsMax = 5;
 const anyPortLimitMs = 10_000;
 /** Patterns for /proc/net/tcp and tcp6, where addresses are little-endian hex and state 0A is LISTEN. */
 const listeningSocket = /^ *\d+: ([0-9A-F]+):([0-9A-F]{4}) \S+ 0A /gm;
@@ -17,7 +20,7 @@ export interface ListeningWait {
   readonly pid: number;
   readonly ports: readonly number[];
   /** Called with the reason why the task is waiting. */
-  readonly onWait: (reason: string) => void;
+  readonly onWait: (note: string, reason: TaskReasonInfo) => void;
 }
 
 /**
@@ -33,8 +36,9 @@ export async function awaitListening(
   const startMs = clock.monotonic();
   let reported = "";
   for (;;) {
-    const problem = missingListener(await readSocketTables(pid), ports);
-    if (problem === undefined) return;
+    const missing = portWaitOf(await readSocketTables(pid), ports);
+    if (missing === undefined) return;
+    const { kind, problem } = missing;
     const waitedMs = clock.monotonic() - startMs;
     if (waitedMs > limitMs) {
       throw failedPrecondition(
@@ -43,7 +47,7 @@ export async function awaitListening(
     }
     if (waitedMs > reportAfterMs && problem !== reported) {
       reported = problem;
-      onWait(`waiting, because ${problem}`);
+      onWait(`waiting, because ${problem}`, { kind });
     }
     await sleep(clock, waitedMs > reportAfterMs ? 5 * pollMs : pollMs, signal);
   }
@@ -92,18 +96,21 @@ export function listeningAddresses(tables: string, port: number): string[] {
   });
 }
 
-/** Describes the first port that the proxy could not connect to; undefined if all are listening. */
-export function missingListener(tables: string, ports: readonly number[]): string | undefined {
-  const sockets = Array.from(tables.matchAll(listeningSocket), ([, address = "", port = ""]) => ({
-    port: Number.parseInt(port, 16),
-    isLocal: loopback.test(address),
-  }));
-  for (const port of ports) {
-    const found = sockets.filter((socket) => socket.port === port);
-    if (found.length === 0) return `nothing listens on the routed port ${port}`;
-    if (found.every(({ isLocal }) => isLocal)) {
-      return `the routed port ${port} is open only on localhost, not on 0.0.0.0`;
-    }
+/** Describes the first routed port that the proxy could not connect to; undefined if all are listening. */
+export function portWaitOf(
+  tables: string,
+  ports: readonly number[],
+): { readonly kind: "closed-port" | "wrong-port"; readonly problem: string } | undefined {
+  const open = listeningPorts(tables);
+  const port = ports.find((candidate) => !open.includes(candidate));
+  if (port === undefined) return undefined;
+  if (listeningAddresses(tables, port).length > 0) {
+    const problem = `the routed port ${port} is open only on localhost, not on 0.0.0.0`;
+    return { kind: "wrong-port", problem };
   }
-  return undefined;
+  const problem = `nothing listens on the routed port ${port}`;
+  const others = [...new Set(open)].filter((other) => !ports.includes(other));
+  if (others.length === 0) return { kind: "closed-port", problem };
+  const named = others.sort((a, b) => a - b).slice(0, namedPortsMax);
+  return { kind: "wrong-port", problem: `${problem} (the task listens on ${named.join(", ")})` };
 }

@@ -224,7 +224,7 @@ export class ContainerTasks implements TaskController, RestartableContainers {
     if (ports.length === 0) await awaitAnyListener(pid, clock, signal);
     else
       await awaitListening(
-        { pid, ports, onWait: (reason) => onWait?.(task.id, reason) },
+        { pid, ports, onWait: (note, reason) => onWait?.(task.id, note, reason) },
         clock,
         signal,
       );

@@ -185,6 +185,7 @@ export class FakeCluster implements ClusterApi {
   readonly listRoutes: ClusterApi["listRoutes"] = async () => ({
     routes: [],
     proxies: [],
+    outdatedProxies: [],
     warnings: [],
   });
   readonly getRouteTop: ClusterApi["getRouteTop"] = async () => ({

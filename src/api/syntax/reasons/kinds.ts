@@ -21,7 +21,11 @@ export type TaskReasonKind =
   | "slow-start"
   /** The task cannot be prepared until its predecessor, whose files fill the disk, has exited. */
   | "needs-disk"
-  /** The node is waiting for something else, such as a mount or a listening port. */
+  /** The task does not listen on a routed port yet, nor on any other. */
+  | "closed-port"
+  /** The task does not listen on a routed port, but on another port, or only on localhost. */
+  | "wrong-port"
+  /** The node is waiting for something else, such as a mount. */
   | "node-wait"
   /** The node rejected the task because of a node problem, such as a full disk. */
   | "node-fault"
@@ -33,6 +37,20 @@ export type TaskReasonKind =
   | "host-restarted"
   /** The task is running, with a warning. Not persisted. */
   | "warning";
+
+/** What keeps a service from making progress. Not persisted. */
+export type BlockerKind =
+  /** The scheduler or the allocator has recorded why a task cannot get a node. */
+  | "placement"
+  | "closed-port"
+  | "wrong-port"
+  /** The service is in a crash loop. */
+  | "failing"
+  /** Nothing that is recorded rules out that the service will start. */
+  | "stalled";
+
+/** Why a node's proxy lacks the current routes. It is "pending" until the node reports on them. Not persisted. */
+export type ProxyRoutesState = "pending" | "failed" | "unreachable";
 
 /** Why an update waits, was paused or was rolled back. */
 export type UpdateReasonKind =

@@ -16,6 +16,7 @@ import type { TagContext } from "../images/tag-claims.ts";
 import { tagWarnings } from "../images/tag-warnings.ts";
 import { unmountedVolumeWarnings } from "../images/unmounted-volumes.ts";
 import { evaluateService } from "../service-health/evaluate-service.ts";
+import { findBlocker, noBlocker } from "../service-health/find-blocker.ts";
 import { faultText } from "../service-health/texts.ts";
 import type { PlatformControlDeps } from "./deps.ts";
 import { awaitRouteWarnings } from "./routes.ts";
@@ -134,5 +135,6 @@ function serviceStatusOf(view: StoreView, service: Service, nowMs: number): Serv
     isOnSchedule: ready < wanted && nowMs < health.stalledSinceMs,
     problem: faultText(service, health),
     givenUpTaskId: health.givenUp?.id ?? "",
+    blocker: findBlocker(view, service, health, nowMs) ?? noBlocker,
   };
 }

@@ -1,3 +1,4 @@
+import type { Blocker } from "../../../gen/skep/Blocker.ts";
 import type { Release } from "../../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
@@ -19,6 +20,7 @@ import type { StoreView } from "../../../store/store-view.ts";
 import { isBroken } from "../service-health/broken-slot.ts";
 import { type DesiredSlots, desiredSlots } from "../service-health/desired-slots.ts";
 import { evaluateService, type ServiceHealth } from "../service-health/evaluate-service.ts";
+import { findBlocker } from "../service-health/find-blocker.ts";
 import { endText, faultText, titleOf, waitText } from "../service-health/texts.ts";
 import { suspectRoutes } from "../traffic/evaluate-routes.ts";
 import { allUpAtMs, crashGraceUntilMs } from "./first-start.ts";
@@ -40,7 +42,13 @@ export type Verdict =
   | { readonly kind: "done" }
   | ({ readonly kind: "failed" } & Failure)
   /** Evaluate again at `untilMs`, or earlier on a store event. */
-  | { readonly kind: "working"; readonly untilMs: number; readonly note: string };
+  | {
+      readonly kind: "working";
+      readonly untilMs: number;
+      readonly note: string;
+      /** Set if the step waits for tasks to become ready. Only clients need the result, so it is computed on demand. */
+      readonly findBlocker?: () => Blocker | undefined;
+    };
 
 /** A wait for a service, which began at `sinceMs`. */
 export interface Wait {
@@ -200,7 +208,13 @@ function evaluateProgress(
     lastProgressMs + timeoutMs,
     health.hasCrashed ? (wait.crashGraceUntilMs?.() ?? 0) : 0,
   );
-  if (nowMs < untilMs) return { kind: "working", untilMs, note };
+  if (nowMs < untilMs)
+    return {
+      kind: "working",
+      untilMs,
+      note,
+      findBlocker: () => findBlocker(view, service, health, nowMs),
+    };
   const count = `${ready} of ${wanted} tasks are ready`;
   const blamed = health.troubled ?? tasksSince(view, service, wait).at(-1);
   const message = `service ${nameOf(service)} has made no progress for ${timeoutMs / 1000} s: ${note || count}${oneShotAdvice(blamed)}`;

@@ -25,27 +25,31 @@ export function progressOf(release: Release, view: StoreView, nowMs: number): St
     if (release.state === "RELEASE_DEPLOYED") return toProgress(step, view, { kind: "done" });
     const verdict = evaluateStepIfStarted(release, step, view, nowMs);
     if (verdict !== undefined) return toProgress(step, view, verdict);
-    const note = step === next ? dependencyNote(release, step, view, nowMs) : "";
-    return { name: step.name, state: "waiting", readyTasks: 0, wantedTasks: 0, note };
+    const wait = step === next ? dependencyWait(release, step, view, nowMs) : { note: "" };
+    return { name: step.name, state: "waiting", readyTasks: 0, wantedTasks: 0, ...wait };
   });
 }
 
-/** Names the first dependency that the step is waiting for. "" if there is none. */
-function dependencyNote(
+/** Names the first dependency that the step is waiting for. The note is "" if there is none. */
+function dependencyWait(
   release: Release,
   step: ReleaseStep,
   view: StoreView,
   nowMs: number,
-): string {
-  const blocker = gatesOf(release, step, view, nowMs).find(
-    ({ verdict }) => verdict.kind !== "done",
-  );
-  if (blocker === undefined) return "";
-  const { service, verdict } = blocker;
+): Pick<StepProgress, "note" | "blocker"> {
+  const gate = gatesOf(release, step, view, nowMs).find(({ verdict }) => verdict.kind !== "done");
+  if (gate === undefined) return { note: "" };
+  const { service, verdict } = gate;
   // An unchanged dependency has no progress line of its own, so its problem is shown here.
   const isUnchanged = release.steps.some(({ name, begunAt }) => name === service && !begunAt);
   const problem = isUnchanged && verdict.kind === "working" ? verdict.note : "";
-  return problem ? `for ${service}: ${problem}` : `for ${service}`;
+  const note = problem ? `for ${service}: ${problem}` : `for ${service}`;
+  return { note, ...blockerOf(verdict) };
+}
+
+function blockerOf(verdict: Verdict): Pick<StepProgress, "blocker"> {
+  const blocker = verdict.kind === "working" ? verdict.findBlocker?.() : undefined;
+  return blocker ? { blocker } : {};
 }
 
 function undoProgress(
@@ -91,5 +95,12 @@ function toProgress(step: ReleaseStep, view: StoreView, verdict: Verdict): StepP
   let note = "";
   if (verdict.kind === "failed") note = verdict.message;
   else if (verdict.kind === "working") note = verdict.note;
-  return { name: step.name, state: verdict.kind, readyTasks: ready, wantedTasks: wanted, note };
+  return {
+    name: step.name,
+    state: verdict.kind,
+    readyTasks: ready,
+    wantedTasks: wanted,
+    note,
+    ...blockerOf(verdict),
+  };
 }

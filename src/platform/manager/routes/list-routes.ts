@@ -9,13 +9,14 @@ import { rankRoutes } from "../../../model/routes/route-precedence.ts";
 import { portOnTask, routedPorts } from "../../../model/routes/service-routes.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { optionProblems } from "./check-options.ts";
+import { outdatedProxies } from "./proxy-states.ts";
 import { routeItem } from "./route-items.ts";
 import { listProxies, proxyWarnings } from "./route-warnings.ts";
 
 /** Lists all routes, sorted by name, with the tasks and nodes that serve them. */
 export function listRoutes(view: StoreView, nowMs: number): ListRoutesResponse {
   const services = [...view.all("service")].flatMap((service) => routeItem(view, service) ?? []);
-  if (services.length === 0) return { routes: [], proxies: [], warnings: [] };
+  if (services.length === 0) return { routes: [], proxies: [], outdatedProxies: [], warnings: [] };
   const portsOfTasks = new Map(
     services.map(({ id }) => [
       id,
@@ -46,5 +47,10 @@ export function listRoutes(view: StoreView, nowMs: number): ListRoutesResponse {
   );
   const nameOf = ({ route }: ListedRoute) => (route ? routeName(route) : "");
   routes.sort((a, b) => byText(nameOf(a), nameOf(b)));
-  return { routes, proxies: listProxies(view), warnings: proxyWarnings(view) };
+  return {
+    routes,
+    proxies: listProxies(view),
+    outdatedProxies: outdatedProxies(view),
+    warnings: proxyWarnings(view),
+  };
 }

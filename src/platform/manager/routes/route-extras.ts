@@ -1,22 +1,33 @@
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { readLogins, readPage } from "../../../api/syntax/routes/route-files.ts";
-import type { RouteAssignment } from "../../../gen/skep/RouteAssignment.ts";
+import type { RouteAssignment, RouteAssignmentInput } from "../../../gen/skep/RouteAssignment.ts";
 import type { RouteExtras } from "../../../gen/skep/RouteExtras.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import { nameOf } from "../../../model/object-name.ts";
 import { maintenanceOf } from "../../../model/routes/maintenance.ts";
 import { maskRoute, needsMask } from "../../../model/routes/older-versions/masks.ts";
 import { filesOfRoutes } from "../../../model/routes/route-options.ts";
+import { messageCodec } from "../../../rpc/load-proto.ts";
 import type { StoreEvent } from "../../../store/objects.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { isSameFile, routeFileProblem } from "../stacks/file-versions/route-files.ts";
 import { routeItem } from "./route-items.ts";
 
+const codec = messageCodec<RouteAssignmentInput, RouteAssignment>("RouteAssignment");
+
 /** A service's routes as sent to the proxies, with logins, error pages and maintenance settings. */
 export function routeAssignment(view: StoreView, service: Service): RouteAssignment | undefined {
   const item = routeItem(view, service);
   if (item === undefined) return undefined;
+  const assignment = withExtras(view, item);
+  const { id, routes, extras = null } = assignment;
+  // The wire format does not depend on the order of an object's keys, as JSON does.
+  const encoded = codec.encode({ id, routes, extras });
+  return { ...assignment, digest: createHash("sha256").update(encoded).digest("hex") };
+}
+
+function withExtras(view: StoreView, item: RouteAssignment): RouteAssignment {
   const hosts = [...new Set(item.routes.map(({ host }) => host))];
   const maintenance = hosts.flatMap(
     (host) => maintenanceOf(view.cluster(), host, item.stack) ?? [],

@@ -32,6 +32,7 @@ import { timestampMs } from "../../../model/time.ts";
 import { volumesOfTask } from "../../../model/volumes/tracking.ts";
 import { handoverWaitOf } from "../../../scheduler/handover-wait.ts";
 import { anchorOf, stoppingWriters } from "../../../scheduler/volumes/anchor.ts";
+import { fencedAnchorOf } from "../../../scheduler/volumes/database-fence.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { attemptsMax, failuresOf, latestTimeOf } from "./rollout.ts";
 
@@ -135,7 +136,8 @@ function allowedMs(task: Task): number {
   if (state === "RUNNING") return task.jobIteration === null ? 0 : never;
   const wait = waitReasonOf(task);
   if (wait === "pulling") return silentPullMs;
-  if (state !== "STARTING" || wait === "node-wait") return 0;
+  const hasNoAllowance = wait === "node-wait" || wait === "closed-port" || wait === "wrong-port";
+  if (state !== "STARTING" || hasNoAllowance) return 0;
   return reasonOf(task)?.allowedMs || healthTimeMs(task.spec);
 }
 
@@ -166,7 +168,8 @@ function dataReadyMs(view: StoreView, service: Service, task: Task): number {
   if (
     reason === undefined &&
     observedState(task) === "PENDING" &&
-    anchorOf(view, task).kind === "home"
+    anchorOf(view, task).kind === "home" &&
+    fencedAnchorOf(view, task).kind !== "wait"
   )
     return never;
   return latestTimeOf(volumesOfTask(view, task), ({ transfer, failure, home, replaced, meta }) => {

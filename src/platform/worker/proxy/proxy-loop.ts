@@ -9,6 +9,7 @@ import { errorMessage } from "../../../base/errors.ts";
 import { readText } from "../../../base/read-text.ts";
 import type { ProxyAssignment } from "../../../gen/skep/ProxyAssignment.ts";
 import type { ProxyStatus } from "../../../gen/skep/ProxyStatus.ts";
+import { routesDigestOf } from "../../../model/routes/routes-digest.ts";
 import type { HostProblem } from "../../../network/firewall/describe-refusal.ts";
 import { identifyHelper } from "../../../runtime/container/process-identity.ts";
 import { findProgram } from "../../../runtime/find-program.ts";
@@ -50,6 +51,7 @@ export class ProxyLoop {
   #set: AssignmentSet = emptyAssignmentSet;
   /** The set that HAProxy serves. */
   #served: AssignmentSet | undefined;
+  #digest: { readonly route: AssignmentSet["route"]; readonly value: string } | undefined;
   #sockets: readonly ListeningSocket[] = [];
   #problems: readonly HostProblem[] = [];
   #status: ProxyStatus | undefined;
@@ -134,12 +136,12 @@ export class ProxyLoop {
       if (settings === undefined) return await this.#tearDown();
       this.#enabledSinceMs ??= clock.monotonic();
       const problems = await this.#serve(set, settings);
-      if (problems !== undefined) this.#report(problems);
+      if (problems !== undefined) this.#report(problems, set);
     } catch (error) {
       const problem = failureProblem(errorMessage(error));
       if (isDeepStrictEqual([problem], this.#problems)) delayMs = retryMs;
       else log.error({ err: error }, "the proxy fails");
-      this.#report([problem]);
+      this.#report([problem], set);
     }
     this.#timer ??= clock.setTimer(pollDelayMs(clock, delayMs), () => {
       this.#timer = undefined;
@@ -259,13 +261,20 @@ export class ProxyLoop {
     return sitePorts.filter((port) => !this.#sockets.some((socket) => socket.port === port));
   }
 
-  /** Publishes the proxy's status. Undefined means that this node runs no proxy. */
-  #report(problems: readonly HostProblem[] | undefined): void {
+  /**
+   * Publishes the proxy's status. Undefined `problems` mean that this node runs no proxy. `attempted` is the set that
+   * the node has just applied, or failed to apply.
+   */
+  #report(problems: readonly HostProblem[] | undefined, attempted?: AssignmentSet): void {
     const missing = this.#driver.loaded === undefined ? sitePorts : this.#missingPorts();
     const status = problems && {
       ports: sitePorts.filter((port) => !missing.some((missingPort) => missingPort === port)),
       // With both ports, this proxy accepts requests that other nodes' proxies forward.
       ...(missing.length === 0 && { takesPassed: true }),
+      routes: {
+        digest: attempted ? this.#digestOf(attempted) : "",
+        isApplied: attempted === this.#served && this.#driver.loaded !== undefined,
+      },
       problems: [...problems, ...this.#deps.firewall.siteProblems()].map(
         ({ problem, remedy }) => `${problem}; ${remedy}`,
       ),
@@ -274,6 +283,13 @@ export class ProxyLoop {
     if (isDeepStrictEqual(status, this.#status)) return;
     this.#status = status;
     this.#deps.onStatus();
+  }
+
+  // Cached, because the status is computed every second.
+  #digestOf({ route }: AssignmentSet): string {
+    if (this.#digest?.route !== route)
+      this.#digest = { route, value: routesDigestOf(route.values()) };
+    return this.#digest.value;
   }
 
   async #tearDown(): Promise<void> {

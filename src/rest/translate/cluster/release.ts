@@ -18,6 +18,7 @@ import { imageVolumesMax } from "../../../model/managed/managed-volumes.ts";
 import { isHealthyProbeStatus } from "../../../model/routes/update-probe.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 import { timestampJson } from "../fields/time.ts";
+import { blockerField } from "../services/blocker.ts";
 import { serviceSpecJson } from "../services/service-spec.ts";
 import { checkoutJson, readCheckout } from "./checkout.ts";
 
@@ -109,6 +110,7 @@ export function progressJson(step: StepProgress): ReleaseProgressJson {
     ReadyTasks: step.readyTasks,
     WantedTasks: step.wantedTasks,
     Note: step.note,
+    ...blockerField(step.blocker),
   };
 }
 

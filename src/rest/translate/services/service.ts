@@ -20,6 +20,7 @@ import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";
 import type { SwapForm } from "../fields/swap.ts";
 import { timestampJson } from "../fields/time.ts";
 import { autoscaleJson } from "./autoscale.ts";
+import { blockerField } from "./blocker.ts";
 import { endpointSpecJson, portJson } from "./endpoint.ts";
 import { withDefaults } from "./service-defaults.ts";
 import { serviceSpecJson } from "./service-spec.ts";
@@ -100,6 +101,7 @@ function standingJson(status: ServiceStanding): ServiceHealthJson {
     OnSchedule: status.isOnSchedule,
     Problem: status.problem,
     GivenUpTaskID: status.givenUpTaskId,
+    ...blockerField(status.blocker),
   };
 }
 

@@ -12,7 +12,7 @@ import {
 } from "../../../../../src/platform/worker/proxy/plans/runtime-config.ts";
 import { planSites } from "../../../../../src/platform/worker/proxy/plans/sites.ts";
 import { messageCodec } from "../../../../../src/rpc/load-proto.ts";
-import { missingListener } from "../../../../../src/worker/executor/await-listening.ts";
+import { portWaitOf } from "../../../../../src/worker/executor/await-listening.ts";
 import { table } from "../../../../support/tables.ts";
 
 const codec = messageCodec<AssignmentInput, Assignment>("Assignment");
@@ -181,15 +181,16 @@ describe("a routed task", () => {
   for (const [name, tables, want] of [
     ["serves if it listens on all addresses", line("00000000:1F40"), undefined],
     ["serves if it does so by IPv6", line(`${"0".repeat(32)}:1F40`), undefined],
-    [
-      "waits for another port",
-      line("00000000:0050") + line("00000000:1F40", "01"),
-      /nothing listens/,
-    ],
-    ["waits if it listens on 127.0.0.1", line("0100007F:1F40"), /only on localhost/],
+    ["waits if it does not listen", line("00000000:1F40", "01"), /^closed-port: nothing listens/],
+    ["ignores other ports on localhost", line("0100007F:0050"), /^closed-port/],
+    ["names another port", line("00000000:0050"), /^wrong-port: nothing .* listens on 80\)/],
+    ["waits if it listens on 127.0.0.1", line("0100007F:1F40"), /^wrong-port: .* on localhost/],
     ["waits if it listens on ::1", line(`${"0".repeat(24)}01000000:1F40`), /only on localhost/],
   ] as const) {
-    it(name, () => assert.match(missingListener(tables, [8000]) ?? "", want ?? /^$/));
+    it(name, () => {
+      const wait = portWaitOf(tables, [8000]);
+      assert.match(wait ? `${wait.kind}: ${wait.problem}` : "", want ?? /^$/);
+    });
   }
 });
 
