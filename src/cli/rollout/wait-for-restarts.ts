@@ -28,7 +28,10 @@ export async function waitForRestarts(
     const down = awaited.filter((service) => !evaluateService(service).isUp);
     upSinceMs = down.length === 0 ? (upSinceMs ?? session.now()) : undefined;
     const isStable = upSinceMs !== undefined && session.now() - upSinceMs >= stableMs;
-    if (!quiet) progress.show(down.map(({ Spec }) => `Waiting for service ${Spec.Name}`));
+    const lineOf = (service: ServiceJson) =>
+      `service ${service.Spec.Name} ${down.includes(service) ? "does not run yet" : "runs"}`;
+    // Only on a terminal, because scripts may read the last line of the command's own result.
+    if (!quiet && session.terminal) progress.show(awaited.map(lineOf));
     const change: ChangeState =
       awaited.length === 0 || isStable
         ? { kind: "done" }

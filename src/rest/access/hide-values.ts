@@ -114,6 +114,8 @@ function createRedactor({ names, values }: HiddenValues): Redactor {
   return (text, path) => {
     if (path.at(-1) === "Env" && names.includes(text.replace(/=.*/s, "")))
       return withoutValue(text);
+    // A blocker's cause may quote a task's error.
+    if (path.at(-2) === "Blocker" && path.at(-1) === "Cause") return mask(text, "message");
     if (path.at(-1) !== "Data") {
       const key = path.find((candidate) => freeTextKeys.has(candidate));
       if (key === undefined) return text;

@@ -399,5 +399,8 @@ describe("routes", function () {
       (await node.skep("route", "ls")).stderr,
       /haproxy is not installed; run apt-get install/,
     );
+    const { exitCode, stderr } = await node.skep("route", "maintenance", "on", "idle.test");
+    assert.equal(exitCode, 0);
+    assert.match(stderr, /does not have the current routes: the program haproxy is not installed/);
   });
 });

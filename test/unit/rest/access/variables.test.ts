@@ -81,6 +81,12 @@ describe("the rights to variables", () => {
       assert.doesNotMatch(JSON.stringify(redactJson(service, stacks, () => false)), /hunter/);
   });
 
+  it("hide a value in the cause of a blocker", () => {
+    const release = { Stack: "shop", Progress: [{ Blocker: { Cause: "no node has hunter2" } }] };
+    const stacks = [{ stack: "shop", names: [], values: ["hunter2"] }];
+    assert.match(JSON.stringify(redactJson(release, stacks, () => false)), /has \(hidden\)/);
+  });
+
   it("keep the values out of the audit log", async () => {
     const { Spec, Version } = await api.allowed<ServiceJson>("ci", "GET /services/shop_web");
     await api.allowed("ci", `POST /services/shop_web/update?version=${Version.Index}`, Spec);

@@ -50,6 +50,16 @@ table(
       [[waiting("PENDING", "volume")]],
       having({ kind: "placement", remedy: "" }),
     ],
+    "is blocked in an update, although its old task runs": [
+      [
+        [
+          { spec: { container: { image: "old" } }, specVersion: { index: 0 } },
+          { ...waiting("PENDING", "volume"), desiredState: "READY" },
+        ],
+        { updateStatus: { state: "UPDATING", startedAt: timestamp } },
+      ],
+      having({ kind: "placement", cause: /the reason$/ }),
+    ],
     "is blocked by a wrong port": [
       [[waiting("STARTING", "wrong-port")]],
       having({ kind: "wrong-port", remedy: /correct the route/ }),
