@@ -1,29 +1,34 @@
-import type { Release } from "../../../gen/skep/Release.ts";
-import type { Service } from "../../../gen/skep/Service.ts";
-import { hasSucceeded, releasesOf, stackOfSpec } from "../../../model/releases.ts";
-import type { StoreView } from "../../../store/store-view.ts";
-import { hasContainerOf, lastTasksOf } from "./last-run.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import type { TaskSpec } from "../../../gen/skep/TaskSpec.ts";
+import { hasContainerOf } from "./last-run.ts";
 
 /**
- * Whether a run-once service last ran in another version of the project than the stack has now, as after a rollback or
- * a failed deploy. A version is what one deploy brought, whatever `skep env` has changed since.
+ * Whether the spec that `skep env` gives a run-once service differs from its last run in more than that command
+ * changes, as after a rollback or a failed deploy.
  */
-export function ranOtherVersion(view: StoreView, service: Service): boolean {
-  const releases = releasesOf(view, stackOfSpec(service.spec));
-  const current = deployOf(releases, releases.find(hasSucceeded));
-  const sameVersion = releases
-    .filter((release) => current !== undefined && deployOf(releases, release) === current)
-    .flatMap(({ steps }) => steps.find(({ serviceId }) => serviceId === service.id)?.spec ?? []);
-  return lastTasksOf(view, service).some(
-    (task) => ![service.spec, ...sameVersion].some((spec) => hasContainerOf(task, spec)),
-  );
+export function isOtherVersion(
+  lastRun: TaskSpec | null,
+  current: ServiceSpec | null,
+  next: ServiceSpec,
+): boolean {
+  return !hasContainerOf(withChange(lastRun, current?.task, next.task), current);
 }
 
-// The number of the deploy from which a release stems through rollbacks and variable changes. `releases` are sorted
-// newest first, and each refers only to older ones.
-function deployOf(releases: readonly Release[], release: Release | undefined): number | undefined {
-  let number = release?.number;
-  for (const { number: candidate, rollbackTo, origin } of releases)
-    if (candidate === number) number = rollbackTo || origin?.inputs?.basedOn || number;
-  return number;
+// Gives the last run the current spec's image and variables wherever the command replaces them anyway.
+function withChange(
+  lastRun: TaskSpec | null,
+  current: TaskSpec | null | undefined,
+  next: TaskSpec | null,
+): TaskSpec | null {
+  const [ran, from, to] = [lastRun?.container, current?.container, next?.container];
+  if (!lastRun || !ran || !from || !to) return lastRun;
+  const nameOf = (entry: string) => entry.replace(/=.*/s, "");
+  const differing = (a: readonly string[], b: readonly string[]) =>
+    [...a, ...b].filter((entry) => a.includes(entry) !== b.includes(entry)).map(nameOf);
+  const replaced = new Set(differing(from.env, to.env));
+  const env = differing(ran.env, from.env).every((name) => replaced.has(name)) ? from.env : ran.env;
+  return {
+    ...lastRun,
+    container: { ...ran, env, image: from.image === to.image ? ran.image : from.image },
+  };
 }

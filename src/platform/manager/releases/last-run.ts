@@ -39,19 +39,19 @@ export function ranOtherSpec(view: StoreView, service: Service): boolean {
     // Rotating a secret gives a job a new spec version, but must not trigger a run.
     return specVersionOf(last) === specVersionOf(service)
       ? !sameContainer(last.spec, spec?.task)
-      : !hasContainerOf(last, spec);
+      : !hasContainerOf(last.spec, spec);
   });
 }
 
 /** Whether a task has the container of `spec`, apart from the versions of secrets and configs. */
-export function hasContainerOf(task: Task, spec: ServiceSpec | null): boolean {
+export function hasContainerOf(task: TaskSpec | null, spec: ServiceSpec | null): boolean {
   const withoutFileIds = (taskSpec: TaskSpec | null) =>
     spec &&
     fileTables.reduce((rest, table) => withFileIds(rest, table, () => ""), {
       ...spec,
       task: taskSpec,
     }).task;
-  return sameContainer(withoutFileIds(task.spec), withoutFileIds(spec?.task ?? null));
+  return sameContainer(withoutFileIds(task), withoutFileIds(spec?.task ?? null));
 }
 
 /** The newest task of each slot of the service's last run. */

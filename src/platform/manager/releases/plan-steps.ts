@@ -25,8 +25,15 @@ import { type MoveContext, writeStep } from "./apply-move.ts";
 import type { Content } from "./content.ts";
 import { runsOnce } from "./evaluate-step.ts";
 import { isStoppedByHandover } from "./handovers.ts";
-import { ranOtherVersion } from "./job-versions.ts";
-import { hasRunToEnd, isAtRest, lastRunOf, ranOtherSpec, withCurrentRun } from "./last-run.ts";
+import { isOtherVersion } from "./job-versions.ts";
+import {
+  hasRunToEnd,
+  isAtRest,
+  lastRunOf,
+  lastTasksOf,
+  ranOtherSpec,
+  withCurrentRun,
+} from "./last-run.ts";
 import { checkOwner, type Objects, withObjectIds } from "./put-objects.ts";
 
 const codec = messageCodec<ServiceSpecInput, ServiceSpec>("ServiceSpec");
@@ -49,15 +56,15 @@ export function serviceSteps(
     const isOneShot =
       runsOnce(content.services, desired) ||
       (content.completed.includes(desired.name) && (!service || isAtRest(view, service)));
-    // `skep env` must not repeat a migration of a version that the stack was rolled back to. A change that selects
-    // another image asks for that version's run.
-    const wouldRunOtherVersion =
+    // `skep env` must not repeat the migration of a version that the stack was rolled back to.
+    const isHeld =
       changesVariables &&
       service !== undefined &&
       (isOneShot || hasRunToEnd(view, service)) &&
-      imageOf(specWithIds) === imageOf(service.spec) &&
-      ranOtherVersion(view, service);
-    const mustNotRun = wouldRunOtherVersion || (isOneShot && request.isRollback);
+      lastTasksOf(view, service).some((task) =>
+        isOtherVersion(task.spec, service.spec, specWithIds),
+      );
+    const mustNotRun = isHeld || (isOneShot && request.isRollback);
     const target = service && mustNotRun ? withCurrentRun(service, specWithIds) : specWithIds;
     // The round trip through the codec normalizes the spec to its stored form.
     const spec = codec.decode(codec.encode(service ? withRuntimeState(service, target) : target));
@@ -71,7 +78,7 @@ export function serviceSteps(
     const action = isLeftAlone
       ? "STEP_KEEP"
       : actionFor(view, service, spec, { isOneShot, mustNotRun, isRollback: request.isRollback });
-    const image = imageOf(spec);
+    const image = spec.task?.container?.image ?? "";
     const before = action === "STEP_KEEP" ? null : (service?.spec ?? null);
     return {
       name: desired.name,
@@ -84,7 +91,7 @@ export function serviceSteps(
       action,
       before,
       ...(service && notesForDiff(view, service, spec, action)),
-      ...(wouldRunOtherVersion && action === "STEP_RECORD" && { ranOtherSpec: true }),
+      ...(isHeld && action === "STEP_RECORD" && { ranOtherSpec: true }),
       serviceId: service?.id ?? "",
     };
   });
@@ -178,10 +185,6 @@ function releasedNames(view: StoreView, releases: readonly Release[]): Set<strin
   return new Set(
     [...(current?.steps ?? []), ...leftovers].flatMap(({ name, spec }) => (spec ? name : [])),
   );
-}
-
-function imageOf(spec: ServiceSpec | null): string {
-  return spec?.task?.container?.image ?? "";
 }
 
 function notesForDiff(view: StoreView, service: Service, spec: ServiceSpec, action: StepAction) {
