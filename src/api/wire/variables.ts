@@ -128,6 +128,6 @@ export interface InputFileJson {
   readonly Owner: string;
   /** By variable: the source of each line whose source is not `Owner`. */
   readonly LineOwners?: ValuesJson;
-  /** For "dotenv" and "dotenv-part": the variables that `Text` omits because the deploy did not use them. */
+  /** The variables that `Text` omits, because the deploy did not use them or an import overrode them. */
   readonly OmittedNames?: readonly string[];
 }

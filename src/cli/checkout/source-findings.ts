@@ -24,6 +24,11 @@ export function sourceFindings(
   const last = releases.find(({ State, Files }) => State === "deployed" && Files.length > 0);
   return [
     ...changedComposeFiles(last, { Files: composeFileNames(project), Place: place }, exists),
-    ...changedVariableSources(redeploy, services, deployerOf(checkout, releases), exists),
+    ...changedVariableSources(
+      redeploy,
+      services,
+      deployerOf(checkout, releases, redeploy.groups[0].inputs.Files),
+      exists,
+    ),
   ];
 }

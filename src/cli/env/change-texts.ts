@@ -6,7 +6,7 @@ import { differingNames } from "../../project/variables/changed-inputs.ts";
 import type { EnvCommand } from "../../project/variables/edit-stored.ts";
 import { dotenvsOf } from "../../project/variables/env-texts.ts";
 import { fileDefinitions, sourceTitle } from "../../project/variables/sources.ts";
-import { importedAt, overridesOf } from "../../project/variables/stored-files.ts";
+import { importedAt, overridesOf, storedNames } from "../../project/variables/stored-files.ts";
 import type { ValuesPlan } from "../plan/plan-values.ts";
 
 /** The confirmation message of a `skep env` command. */
@@ -45,13 +45,19 @@ export function editNotes(
   if (command.kind === "clear") {
     const changed = differingNames(from, to);
     const fallbacks = fallbacksOf(changed, { ...to, ...next });
+    const exposed = storedNames(from).filter((name) => !changed.includes(name));
     const gone = changed.filter((name) => !fallbacks.some((fallback) => fallback.name === name));
     return [
       ...[...groupBy(fallbacks, ({ title }) => title)].map(
         ([title, variables]) =>
           `${title} supplies ${abbreviateNames(variables.map(({ name }) => name))} again`,
       ),
-      ...(gone.length > 0 ? [`no env file of the last deploy has ${abbreviateNames(gone)}`] : []),
+      ...(exposed.length > 0
+        ? [
+            `the recorded env files keep the values of ${abbreviateNames(exposed)}, which are no longer hidden; \`skep env import\` hides them again, and \`skep env unset ${exposed[0]}\` removes one`,
+          ]
+        : []),
+      ...(gone.length > 0 ? [`no recorded env file has ${abbreviateNames(gone)}`] : []),
     ];
   }
   if (command.kind !== "import") return [];

@@ -33,8 +33,9 @@ export function isSender(
   return sender === name || isWithin(sender, repoRoot);
 }
 
-export function isCiCheckout(name: string): boolean {
-  return name.startsWith("CI:");
+/** Whether two names stand for the same source of variables. CI has a new checkout for every run, which all count as one. */
+export function isSameCheckout(a: string, b: string): boolean {
+  return a === b || (a.startsWith("CI:") && b.startsWith("CI:"));
 }
 
 /** The name of the checkout that uploaded a version of a secret or config. `releases` are sorted newest first. */

@@ -5,12 +5,13 @@ import { envVariables } from "../load/load.ts";
 import type { Variables } from "../load/substitute.ts";
 import { Problems } from "../problems.ts";
 import type { UpContext } from "../semantics/draft.ts";
-import { isDotenvFile, isEnvFile, withPlaceholders } from "./env-texts.ts";
+import { isDotenvFile, isEnvFile } from "./env-texts.ts";
 import { inferFiles, withInferredValues } from "./older-versions/infer-files.ts";
 import { type LoadedProject, type ProjectSource, publicNames, readInputs } from "./read-inputs.ts";
-import { dotenvsToRecord, restoredDotenvs } from "./record-dotenvs.ts";
-import { fileFinder, withLineOwners } from "./record-owners.ts";
-import { overridesOf, removedNames, storedDotenvs, storedNames } from "./stored-files.ts";
+import { restoredDotenvs } from "./record-dotenvs.ts";
+import { envFilesToRecord } from "./record-env-files.ts";
+import { fileFinder } from "./record-owners.ts";
+import { overridesOf, storedDotenvs, storedNames } from "./stored-files.ts";
 
 /** Larger compose files are not recorded in the release, so `skep env` cannot apply changes without a checkout. */
 const recordedLengthMax = 512 * 1024;
@@ -93,24 +94,8 @@ export function readCheckout(
   const allowMissingEnvFiles = storedNames(cluster).length > 0;
   const reading = readInputs(source, cluster, context, allowMissingEnvFiles);
   const hasDotenv = !checkout.lacksDotenv || retainedFiles.some(isDotenvFile);
-  const ownEnvFiles = reading.files.flatMap((file) =>
-    isEnvFile(file)
-      ? ([...localFiles, ...retainedFiles].find((own) => isSame(own, file)) ?? [])
-      : [],
-  );
-  // Imported lines are not recorded with the files, so that the files still apply once the import is removed.
-  const files = [
-    ...dotenvsToRecord(checkout, hasDotenv ? envFiles : [], reading, findPrevious),
-    ...ownEnvFiles,
-  ].map((file) =>
-    withLineOwners(
-      { ...file, Text: withPlaceholders(file.Text, removedNames(cluster)) },
-      findPrevious(file.Kind, file.Path) ??
-        (isDotenvFile(file) ? findPrevious("dotenv", "") : undefined),
-      localFiles,
-      checkout,
-    ),
-  );
+  const ownFiles = { localFiles, retainedFiles, dotenvs: hasDotenv ? envFiles : [] };
+  const files = envFilesToRecord(checkout, ownFiles, reading, cluster, findPrevious);
   // Keep recording the env files that services of inactive profiles may need.
   const inactiveFiles = reading.model.up?.inactive.size
     ? previousFiles.filter(

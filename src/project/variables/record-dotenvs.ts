@@ -8,6 +8,9 @@ import type { FindPrevious } from "./record-owners.ts";
 
 type DotenvSource = Pick<ProjectSource, "folder"> & { readonly lacksDotenv: boolean };
 
+/** A checkout's copy of a file. `names` are its variables, also those whose lines `text` withholds. */
+type OwnDotenv = ComposeSource & { readonly names: readonly string[] };
+
 /**
  * What a deploy records of `.env` or its `--env-file`s. Unused lines may hold personal credentials, so only their names
  * leave the checkout. `ownFiles` are the local or retained copies, without imported lines. Returns them merged into one
@@ -15,21 +18,24 @@ type DotenvSource = Pick<ProjectSource, "folder"> & { readonly lacksDotenv: bool
  */
 export function dotenvsToRecord(
   { folder, lacksDotenv }: DotenvSource,
-  ownFiles: readonly ComposeSource[],
+  ownFiles: readonly OwnDotenv[],
   { referenced, envFiles }: LoadedProject,
-  findPrevious: FindPrevious,
+  { findPrevious, isImported }: { findPrevious: FindPrevious; isImported(name: string): boolean },
 ): InputFileJson[] {
   // Keep recorded variables too, so that a deploy from an older commit does not drop a newer variable.
   const recorded = valuesIn(findPrevious("dotenv", "")?.Text ?? "");
   const isUsed = (name: string) =>
     referenced.has(name) || recorded.has(name) || name.startsWith("COMPOSE_");
-  const record = (Kind: string, sources: readonly ComposeSource[]): InputFileJson => {
+  const record = (Kind: string, sources: readonly OwnDotenv[]): InputFileJson => {
     const Path = relative(folder, sources.at(-1)?.file ?? join(folder, ".env"));
     const defined = lacksDotenv
       ? (findPrevious(Kind, Path)?.OmittedNames ?? [])
-      : [...valuesIn(joinedText(sources)).keys()];
-    const OmittedNames = defined.filter((name) => !isUsed(name)).slice(0, variablesMax);
+      : [...new Set(sources.flatMap(({ names }) => names))];
     const Text = onlyAssignments(joinedText(sources), isUsed);
+    const lines = linesIn(Text);
+    const OmittedNames = defined
+      .filter((name) => !isUsed(name) || (isImported(name) && !lines.has(name)))
+      .slice(0, variablesMax);
     return { Kind, Path, Text, Owner: "", ...(OmittedNames.length > 0 && { OmittedNames }) };
   };
   // An empty copy of an imported file counts, because it determines the file's precedence.

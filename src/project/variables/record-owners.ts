@@ -6,7 +6,7 @@ import { gitOwner, ownerOfLine } from "./sources.ts";
 /** Looks up a file that the last deploy recorded. */
 export type FindPrevious = (kind: string, path: string) => InputFileJson | undefined;
 
-interface LocalCheckout {
+export interface LocalCheckout {
   readonly folder: string;
   readonly owner: string;
   isTracked(path: string): boolean | undefined;

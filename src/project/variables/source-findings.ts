@@ -1,8 +1,9 @@
 import type { ReleaseJson } from "../../api/wire/release.ts";
+import type { InputFileJson } from "../../api/wire/variables.ts";
 import { groupBy } from "../../base/lists.ts";
-import { type Checkout, isCiCheckout, isSender, senderOfRelease } from "../checkout/checkout.ts";
+import { type Checkout, isSameCheckout, isSender, senderOfRelease } from "../checkout/checkout.ts";
 import { abbreviateNames, type Finding, flagsText } from "../undo-checks/finding.ts";
-import { sourceTitle, type VariableSource } from "./sources.ts";
+import { gitOwner, sourceTitle, type VariableSource } from "./sources.ts";
 
 /** A variable whose value a deploy would add, change or remove. A side without a value has no source. */
 export interface VariableChange {
@@ -21,24 +22,28 @@ export interface VariableChange {
 export interface Deployer {
   /** Whether a recorded checkout name refers to it. */
   is(checkout: string): boolean;
-  /** Whether all of the stack's releases came from it. */
+  /** Whether all of the stack's retained releases, and all recorded lines of private files, came from it. */
   readonly isOnlyOne: boolean;
   /** Whether the current release came from it. */
   readonly wasLast: boolean;
 }
 
-/** Describes the checkout that deploys. CI has a new checkout for every run, so all of its checkouts count as one. */
+/** Describes the checkout that deploys. */
 export function deployerOf(
   checkout: Pick<Checkout, "name" | "repoRoot">,
   releases: readonly Pick<ReleaseJson, "Place" | "State">[],
+  recorded: readonly InputFileJson[],
 ): Deployer {
   const is = (name: string) =>
-    name !== "" &&
-    (isSender(checkout, name) || (isCiCheckout(name) && isCiCheckout(checkout.name)));
+    name !== "" && (isSender(checkout, name) || isSameCheckout(name, checkout.name));
+  const senders = releases.flatMap(({ Place }) => (Place ? senderOfRelease(Place) : []));
+  const owners = recorded
+    .flatMap(({ Owner, LineOwners = {} }) => [Owner, ...Object.values(LineOwners)])
+    .filter((owner) => owner !== "" && owner !== gitOwner);
   const current = releases.find(({ State }) => State === "deployed");
   return {
     is,
-    isOnlyOne: releases.every(({ Place }) => !Place || is(senderOfRelease(Place))),
+    isOnlyOne: [...senders, ...owners].every(is),
     wasLast: is(senderOfRelease(current?.Place)),
   };
 }
@@ -46,13 +51,19 @@ export function deployerOf(
 /** Why the guard reports a change: the deploy lacks an input of the last one, or a personal source takes over. */
 export type Cause = "missing-shell" | "other-env-files" | "shell" | "private-file";
 
-/** The guard's rule for variables: a change is reported if the source changes too, unless Git or the store decides it. */
+/**
+ * The guard's rule for variables. A change is reported if the deploy lacks the old value's source, or if the deployer's
+ * shell or private file takes over from another source. Changes that Git or the store decide are not.
+ */
 export function causeOf(change: VariableChange, deployer: Deployer): Cause | undefined {
   const { from, to, isKnownSource, isLineMissing, previousEnvFiles } = change;
-  if (to?.kind === "store") return undefined;
   if (from?.kind === "shell") return to?.kind === "shell" ? undefined : "missing-shell";
   const isExpected = from === undefined && (isKnownSource || deployer.isOnlyOne);
-  if (to?.kind === "shell") return isExpected ? undefined : "shell";
+  if (to?.kind === "shell") {
+    // A script that always passes a variable must go on after `skep env set` has replaced its value once.
+    const replacesSetValue = from?.kind === "store" && from.path === "" && deployer.wasLast;
+    return isExpected || replacesSetValue ? undefined : "shell";
+  }
   if (previousEnvFiles) return "other-env-files";
   const isOwn = (source: VariableSource | undefined) =>
     source?.kind === "private" && deployer.is(source.checkout);
@@ -104,7 +115,7 @@ function adviceOf(
       return `to do as before, give ${flagsText("--env-file", previousEnvFiles)}`;
     case "private-file": {
       const file = isLineMissing ? from : to;
-      return `to keep what runs, move your ${file?.kind === "private" ? file.path : "file"} away`;
+      return `to keep what runs, deploy without your ${file?.kind === "private" ? file.path : "file"}`;
     }
   }
 }

@@ -97,7 +97,7 @@ describe("the sources of variables", function () {
     assert.deepEqual(await environmentOf(app), ["DB=live", "SIGNUPS=few"]);
     assert.equal((await lastRun())?.ID, secondMigration);
 
-    // A rollback of variables alone keeps the version.
+    // The job runs if the command replaces all that the rollback has changed.
     await app.skep("deploy");
     await app.skep("env set SIGNUPS=on");
     await app.skep("rollback");
@@ -122,7 +122,7 @@ describe("the sources of variables", function () {
     await (await clone("run3", compose("imported"))).skep("deploy", 0, inCi);
     assert.match(
       await owner.skep("env unset --all"),
-      /the last deploy had no \.env to fall back on/,
+      /no deploy has recorded the values of \.env to fall back on/,
     );
     assert.deepEqual(await environmentOf(owner), ["DB=live"]);
   });

@@ -1,4 +1,3 @@
-import { relative, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { hiddenValue } from "../../../api/syntax/diff-values.ts";
 import { isRedacted } from "../../../api/syntax/variables/redacted.ts";
@@ -14,8 +13,9 @@ import { differingNames } from "../changed-inputs.ts";
 import { envText, isDotenvFile } from "../env-texts.ts";
 import type { LoadedProject } from "../read-inputs.ts";
 import { restoredDotenvs } from "../record-dotenvs.ts";
-import { importedAt, overridesOf, storedNames } from "../stored-files.ts";
+import { overridesOf } from "../stored-files.ts";
 import type { InputGroup } from "./input-groups.ts";
+import { lostFiles } from "./lost-files.ts";
 import type { ServicePart } from "./replay.ts";
 import {
   buildPart,
@@ -71,7 +71,7 @@ export function readChange(
     return { blocker: "the recorded compose files cannot be read by themselves" };
   const lost = lostFiles(from, to, after);
   if (lost.length > 0)
-    return { blocker: `the last deploy had no ${fewNames(lost)} to fall back on` };
+    return { blocker: `no deploy has recorded the values of ${fewNames(lost)} to fall back on` };
   if (
     after.problems.errors.some(({ kind }) => kind === "missing-file") ||
     [...after.missing].some((path) => !before.missing.has(path))
@@ -108,26 +108,6 @@ export function haveSameMounts(a: StackModel, b: StackModel): boolean {
     backup,
   ];
   return isDeepStrictEqual(mountsOf(a), mountsOf(b));
-}
-
-// The env files that only the store has supplied, as an import or by standing in for them, and no longer does.
-function lostFiles(from: InputsJson, to: InputsJson, after: LoadedProject): string[] {
-  const required = after.envFileUsers
-    .flatMap(({ fields }) => fields.env_file ?? [])
-    .flatMap(({ path = "", required = true }) => (required && after.missing.has(path) ? path : []));
-  const hasEmptiedStore = storedNames(from).length > 0 && storedNames(to).length === 0;
-  const imports = (from.Imports?.Files ?? []).filter(
-    ({ Kind, Path }) =>
-      !importedAt(to, Path) &&
-      (Kind === "dotenv"
-        ? !to.Files.some(isDotenvFile)
-        : after.missing.has(resolve(to.Folder, Path))),
-  );
-  const paths = [
-    ...imports.map(({ Path }) => Path),
-    ...(hasEmptiedStore ? required.map((path) => relative(to.Folder, path)) : []),
-  ];
-  return [...new Set(paths)];
 }
 
 // Restricts the model to the named services. Secrets and configs that the project does not use are kept, because

@@ -32,6 +32,20 @@ export function checkValues(before: Production, after: Production, request: Requ
   }
 }
 
+/** Clearing the store never brings a development value that has not run before. `everRan` has entries `NAME=value`. */
+export function checkFallbacks(
+  { env }: Production,
+  { kind }: Request,
+  everRan: ReadonlySet<string>,
+): void {
+  if (kind !== "clear") return;
+  for (const [name, value] of Object.entries(env))
+    assert.ok(
+      !value.startsWith("dev") || everRan.has(`${name}=${value}`),
+      `an overridden value has become the fallback: ${name}=${value}`,
+    );
+}
+
 /** The route has its access rule, as every commit has written it, and leaves only with a warning. */
 export function checkRoute(before: Production, after: Production, { warnings }: Request): void {
   assert.ok(

@@ -10,6 +10,7 @@ import type { User } from "../../../support/changes/steps.ts";
 import { writeFiles } from "../../../support/folders.ts";
 import type { SimGround } from "../ground.ts";
 import {
+  checkFallbacks,
   checkListing,
   checkMigrations,
   checkRoute,
@@ -43,6 +44,7 @@ export class SourcesPlay {
   #deployedFile: Values | undefined = {};
   #production: Production = { env: {}, route: "", migrations: [] };
   #hasOwnFile = false;
+  readonly #everRan = new Set<string>();
   readonly #everUnset = new Set<string>();
   #count = 0;
 
@@ -207,9 +209,11 @@ export class SourcesPlay {
     }
     const request = { kind, asksFor, warnings };
     checkValues(before, after, request);
+    checkFallbacks(after, request, this.#everRan);
     checkRoute(before, after, request);
     checkMigrations(before, after, request);
     this.#production = after;
+    for (const entry of Object.entries(after.env)) this.#everRan.add(entry.join("="));
     checkListing(after, await this.#listed("Source"));
     if (/last ran as another version, so/.test(output)) this.events.push("held migration");
     if (/this deploy adds/.test(output)) this.events.push("added value");

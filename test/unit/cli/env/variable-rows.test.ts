@@ -48,7 +48,7 @@ table("the source that `env ls` shows", rowOf, {
       name: "A",
       stored: { A: "4" },
       imported: { "api.env": "A=3" },
-      files: { "git.env": "A=1", "api.env": "A=2" },
+      files: { "git.env": "A=1", "api.env": "A=3" },
     },
     "the store | the imported api.env, api.env of ann, git.env in Git",
   ],

@@ -4,18 +4,24 @@ import { deployerOf } from "../../../../../src/project/variables/source-findings
 import { table } from "../../../../support/tables.ts";
 import { type Deploy, inputsAfter, readDeploy, services } from "./deploys.ts";
 
+/** Stands in for the number of releases that a stack retains. */
+const releasesMax = 3;
+
 // The findings of the last of these deploys.
 function findingsOf(deploys: readonly (Deploy & { readonly only?: string[] })[]): string {
   const [earlier, now = {}] = [deploys.slice(0, -1), deploys.at(-1)];
   const last = inputsAfter(earlier);
-  const releases = earlier.toReversed().map(({ by = "ann" }) => ({
-    State: "deployed" as const,
-    Place: { Folder: by, FolderInRepository: "", RepositoryMarks: [] },
-  }));
+  const releases = earlier
+    .slice(-releasesMax)
+    .toReversed()
+    .map(({ by = "ann" }) => ({
+      State: "deployed" as const,
+      Place: { Folder: by, FolderInRepository: "", RepositoryMarks: [] },
+    }));
   const findings = changedVariableSources(
     { reading: readDeploy(now, last), groups: [{ services, inputs: last ?? noInputs }] },
     now.only ?? services,
-    deployerOf({ name: now.by ?? "ann", repoRoot: "/p" }, releases),
+    deployerOf({ name: now.by ?? "ann", repoRoot: "/p" }, releases, last?.Files ?? []),
     () => false,
   );
   return findings.map(({ text }) => text).join("\n");
@@ -42,7 +48,10 @@ table("the guard reports", findingsOf, {
     /^takes DB from the shell.*run `unset DB`$/,
   ],
   "a shell that overrides the store": [
-    [{ stored: { DB: "a" } }, { stored: { DB: "a" }, shell: { DB: "b" } }],
+    [
+      { ...ci, stored: { DB: "a" } },
+      { stored: { DB: "a" }, shell: { DB: "b" } },
+    ],
     /^takes DB from the shell, which the last deploy took from the store/,
   ],
   "a value that a colleague's shell adds": [
@@ -53,9 +62,24 @@ table("the guard reports", findingsOf, {
     [{ ...ci, shell: { TAG: "2" } }, { shell: { TAG: "3", DB: "a" } }],
     /^adds DB from the shell;/,
   ],
+  "a forgotten shell variable that an import also has": [
+    [{ ...imported, ...ci, shell: { TAG: "7" } }, imported],
+    /^takes TAG from the imported \.env, which the last deploy took from the shell/,
+  ],
+  "a forgotten env file whose variable an import also has": [
+    [
+      { ...imported, ...envFile("prod.env", "TAG=7") },
+      { ...imported, ...dotenv("TAG=5") },
+    ],
+    /^takes TAG from the imported \.env.*--env-file/,
+  ],
+  "the replacement of a file that is older than all retained releases": [
+    [apiEnv("A=1"), ci, ci, ci, apiEnv("A=2\nDEBUG=1", "CI:/1")],
+    /^takes A .*\nadds DEBUG/,
+  ],
   "a colleague's other value": [
     [dotenv("DB=a"), dotenv("DB=b", "bob")],
-    /^takes DB from the private \.env, .* of ann; to keep what runs, move your \.env away$/,
+    /^takes DB from the private \.env, .* of ann; to keep what runs, deploy without your \.env$/,
   ],
   "a colleague's other default": [
     [apiEnv(`A=\${X:-1}`), apiEnv(`A=\${X:-2}`, "bob")],
@@ -63,14 +87,14 @@ table("the guard reports", findingsOf, {
   ],
   "a line that a colleague's file lacks": [
     [apiEnv("A=1\nB=1"), apiEnv("A=1", "bob")],
-    /^has no value for B.*move your api\.env away$/,
+    /^has no value for B.*deploy without your api\.env$/,
   ],
   "such a line also if Git has a default": [
     [
       { files: { "git.env": "A=0", "api.env": "A=1" } },
       { by: "bob", files: { "git.env": "A=0", "api.env": "" } },
     ],
-    /^takes A from git\.env in Git.*move your api\.env away$/,
+    /^takes A from git\.env in Git.*deploy without your api\.env$/,
   ],
   "what a development file adds to an import": [
     [
@@ -137,6 +161,10 @@ table("the guard passes", findingsOf, {
     {},
     { ...ci, shell: { TAG: "2" } },
     { by: "CI:/2", shell: { TAG: "3", DB: "a" } },
+  ),
+  "CI's usual variable after one `env set`": passes(
+    { ...ci, stored: { TAG: "1" } },
+    { ...ci, stored: { TAG: "1" }, shell: { TAG: "3" } },
   ),
   "the same value from elsewhere": passes({ shell: { DB: "a" } }, dotenv("DB=a", "bob")),
   "what `skep env` has stored since": passes({ shell: { DB: "a" } }, { stored: { DB: "b" } }),
