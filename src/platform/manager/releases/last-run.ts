@@ -33,25 +33,18 @@ export function hasRunToEnd(view: StoreView, service: Service): boolean {
  */
 export function ranOtherSpec(view: StoreView, service: Service): boolean {
   const { spec } = service;
+  // Blanks the ids of secrets and configs, so that their versions are not compared.
+  const withoutFileIds = (task: TaskSpec | null) =>
+    spec &&
+    fileTables.reduce((rest, table) => withFileIds(rest, table, () => ""), { ...spec, task }).task;
   return deployedSlots(view, service).slots.some(({ tasks, finished }) => {
     const last = tasks.at(-1);
     if (!finished || last?.status?.state !== "COMPLETE") return false;
     // Rotating a secret gives a job a new spec version, but must not trigger a run.
     return specVersionOf(last) === specVersionOf(service)
       ? !sameContainer(last.spec, spec?.task)
-      : !hasContainerOf(last.spec, spec);
+      : !sameContainer(withoutFileIds(last.spec), withoutFileIds(spec?.task ?? null));
   });
-}
-
-/** Whether a task has the container of `spec`, apart from the versions of secrets and configs. */
-export function hasContainerOf(task: TaskSpec | null, spec: ServiceSpec | null): boolean {
-  const withoutFileIds = (taskSpec: TaskSpec | null) =>
-    spec &&
-    fileTables.reduce((rest, table) => withFileIds(rest, table, () => ""), {
-      ...spec,
-      task: taskSpec,
-    }).task;
-  return sameContainer(withoutFileIds(task), withoutFileIds(spec?.task ?? null));
 }
 
 /** The newest task of each slot of the service's last run. */

@@ -25,15 +25,8 @@ import { type MoveContext, writeStep } from "./apply-move.ts";
 import type { Content } from "./content.ts";
 import { runsOnce } from "./evaluate-step.ts";
 import { isStoppedByHandover } from "./handovers.ts";
-import { isOtherVersion } from "./job-versions.ts";
-import {
-  hasRunToEnd,
-  isAtRest,
-  lastRunOf,
-  lastTasksOf,
-  ranOtherSpec,
-  withCurrentRun,
-} from "./last-run.ts";
+import { mustHoldRun } from "./job-versions.ts";
+import { hasRunToEnd, isAtRest, lastRunOf, ranOtherSpec, withCurrentRun } from "./last-run.ts";
 import { checkOwner, type Objects, withObjectIds } from "./put-objects.ts";
 
 const codec = messageCodec<ServiceSpecInput, ServiceSpec>("ServiceSpec");
@@ -56,14 +49,10 @@ export function serviceSteps(
     const isOneShot =
       runsOnce(content.services, desired) ||
       (content.completed.includes(desired.name) && (!service || isAtRest(view, service)));
-    // `skep env` must not repeat the migration of a version that the stack was rolled back to.
     const isHeld =
       changesVariables &&
       service !== undefined &&
-      (isOneShot || hasRunToEnd(view, service)) &&
-      lastTasksOf(view, service).some((task) =>
-        isOtherVersion(task.spec, service.spec, specWithIds),
-      );
+      mustHoldRun(view, service, specWithIds, isOneShot);
     const mustNotRun = isHeld || (isOneShot && request.isRollback);
     const target = service && mustNotRun ? withCurrentRun(service, specWithIds) : specWithIds;
     // The round trip through the codec normalizes the spec to its stored form.
