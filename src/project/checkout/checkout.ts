@@ -35,7 +35,11 @@ export function isSender(
 
 /** Whether two names stand for the same source of variables. CI has a new checkout for every run, which all count as one. */
 export function isSameCheckout(a: string, b: string): boolean {
-  return a === b || (a.startsWith("CI:") && b.startsWith("CI:"));
+  return a === b || (isCiCheckout(a) && isCiCheckout(b));
+}
+
+export function isCiCheckout(name: string): boolean {
+  return name.startsWith("CI:");
 }
 
 /** The name of the checkout that uploaded a version of a secret or config. `releases` are sorted newest first. */

@@ -1,7 +1,13 @@
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { InputFileJson } from "../../api/wire/variables.ts";
 import { groupBy } from "../../base/lists.ts";
-import { type Checkout, isSameCheckout, isSender, senderOfRelease } from "../checkout/checkout.ts";
+import {
+  type Checkout,
+  isCiCheckout,
+  isSameCheckout,
+  isSender,
+  senderOfRelease,
+} from "../checkout/checkout.ts";
 import { abbreviateNames, type Finding, flagsText } from "../undo-checks/finding.ts";
 import { gitOwner, sourceTitle, type VariableSource } from "./sources.ts";
 
@@ -26,6 +32,7 @@ export interface Deployer {
   readonly isOnlyOne: boolean;
   /** Whether the current release came from it. */
   readonly wasLast: boolean;
+  readonly isCi: boolean;
 }
 
 /** Describes the checkout that deploys. */
@@ -44,12 +51,20 @@ export function deployerOf(
   return {
     is,
     isOnlyOne: [...senders, ...owners].every(is),
+    isCi: isCiCheckout(checkout.name),
     wasLast: is(senderOfRelease(current?.Place)),
   };
 }
 
 /** Why the guard reports a change: the deploy lacks an input of the last one, or a personal source takes over. */
-export type Cause = "missing-shell" | "other-env-files" | "shell" | "private-file";
+export type Cause =
+  | "missing-shell"
+  | "other-env-files"
+  | "shell"
+  | "private-file"
+  | "recorded-file";
+
+type ReportedChange = VariableChange & { readonly cause: Cause };
 
 /**
  * The guard's rule for variables. A change is reported if the deploy lacks the old value's source, or if the deployer's
@@ -60,50 +75,48 @@ export function causeOf(change: VariableChange, deployer: Deployer): Cause | und
   if (from?.kind === "shell") return to?.kind === "shell" ? undefined : "missing-shell";
   const isExpected = from === undefined && (isKnownSource || deployer.isOnlyOne);
   if (to?.kind === "shell") {
-    // A script that always passes a variable must go on after `skep env set` has replaced its value once.
-    const replacesSetValue = from?.kind === "store" && from.path === "" && deployer.wasLast;
-    return isExpected || replacesSetValue ? undefined : "shell";
+    // The team configures the shell of CI, which may add variables. A script that always passes a variable must also go
+    // on after `skep env set` has replaced its value once.
+    const isUsual =
+      from === undefined
+        ? deployer.isCi
+        : from.kind === "store" && from.path === "" && deployer.wasLast;
+    return isExpected || isUsual ? undefined : "shell";
   }
   if (previousEnvFiles) return "other-env-files";
   const isOwn = (source: VariableSource | undefined) =>
     source?.kind === "private" && deployer.is(source.checkout);
   if (isExpected || deployer.isOnlyOne || isOwn(from)) return undefined;
-  return isOwn(to) || isLineMissing ? "private-file" : undefined;
+  if (isOwn(to) || isLineMissing) return "private-file";
+  // A commit may uncover a line that another checkout's file had below it, and that nobody was asked about.
+  return from?.kind === "git" && to?.kind === "private" ? "recorded-file" : undefined;
 }
 
 /** One finding for each group of changes with the same cause and sources. */
-export function variableFindings(
-  stack: string,
-  changes: readonly (VariableChange & { readonly cause: Cause })[],
-): Finding[] {
+export function variableFindings(stack: string, changes: readonly ReportedChange[]): Finding[] {
   const groups = groupBy(changes, ({ cause, from, to }) => JSON.stringify([cause, from, to]));
   return [...groups.values()].flatMap(([first, ...rest]): Finding | [] => {
     if (first === undefined) return [];
     const names = [...new Set([first, ...rest].map(({ name }) => name))];
     return {
-      kind: first.cause === "private-file" ? "variable" : "sources",
+      kind: first.cause.endsWith("-file") ? "variable" : "sources",
       text: `${summaryOf(first, names)}; ${adviceOf(stack, first, names)}`,
     };
   });
 }
 
-function summaryOf({ from, to }: VariableChange, names: readonly string[]): string {
+function summaryOf({ cause, from, to }: ReportedChange, names: readonly string[]): string {
   const list = abbreviateNames(names);
   const origin = from && `, which the last deploy took from ${sourceTitle(from)}`;
   if (to === undefined) return `has no value for ${list}${origin}`;
-  const source = to.kind === "private" ? `the private ${to.path}` : sourceTitle(to);
+  const source =
+    cause !== "recorded-file" && to.kind === "private" ? `the private ${to.path}` : sourceTitle(to);
   return origin ? `takes ${list} from ${source}${origin}` : `adds ${list} from ${source}`;
 }
 
 function adviceOf(
   stack: string,
-  {
-    cause,
-    from,
-    to,
-    isLineMissing,
-    previousEnvFiles = [],
-  }: VariableChange & { readonly cause: Cause },
+  { cause, from, to, isLineMissing, previousEnvFiles = [] }: ReportedChange,
   names: readonly string[],
 ): string {
   switch (cause) {
@@ -113,6 +126,8 @@ function adviceOf(
       return `to do as before, run \`unset ${names.join(" ")}\``;
     case "other-env-files":
       return `to do as before, give ${flagsText("--env-file", previousEnvFiles)}`;
+    case "recorded-file":
+      return `to choose the value, run \`skep env set -p ${stack} ${names[0]}\``;
     case "private-file": {
       const file = isLineMissing ? from : to;
       return `to keep what runs, deploy without your ${file?.kind === "private" ? file.path : "file"}`;

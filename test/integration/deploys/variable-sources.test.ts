@@ -105,6 +105,36 @@ describe("the sources of variables", function () {
     assert.ok((await lastRun())?.Spec.ContainerSpec?.Env?.includes("SIGNUPS=all"));
   });
 
+  it("do not repeat a migration whose older script is in a mounted folder", async () => {
+    const script = `{ image: skep-test, command: [sh, /sql/up.sh], volumes: ["./sql:/sql:ro"], env_file: .env, restart: "no" }`;
+    const app = await clone("scripts", `${compose("scripts")}  migrate: ${script}\n`, "DB=live\n");
+    app.write({ "sql/up.sh": "echo schema 1" });
+    await app.skep("deploy");
+    app.write({ "sql/up.sh": "echo schema 2" });
+    await app.skep("deploy");
+    await app.skep("rollback");
+    assert.match(
+      await app.skep("env set SIGNUPS=off"),
+      /scripts_migrate last ran as another version/,
+    );
+    app.write({ "sql/up.sh": "echo schema 3; exit 1" });
+    await app.skep("deploy", 1);
+    assert.match(
+      await app.skep("env set SIGNUPS=few"),
+      /scripts_migrate last ran as another version/,
+    );
+  });
+
+  it("are still checked by a migration that has rejected an earlier value", async () => {
+    const check = `{ image: skep-test, command: [sh, -c, "test $$DB != bad"], env_file: .env, deploy: { mode: replicated-job, restart_policy: { condition: none } } }`;
+    const app = await clone("checked", `${compose("checked")}  migrate: ${check}\n`, "DB=live\n");
+    await app.skep("deploy");
+    await app.skep("env set DB=bad", 1);
+    assert.doesNotMatch(await app.skep("env set SIGNUPS=off"), /another version/);
+    await app.skep("env set DB=bad", 1);
+    assert.deepEqual(await environmentOf(app), ["DB=live", "SIGNUPS=off"]);
+  });
+
   it("fall back to the files of the last deploy when the store is cleared", async () => {
     const app = await clone("cleared", compose("cleared"), "DB=first\n");
     await app.skep("deploy");
@@ -124,6 +154,9 @@ describe("the sources of variables", function () {
       await owner.skep("env unset --all"),
       /no deploy has recorded the values of \.env to fall back on/,
     );
+    await owner.skep("env set --no-deploy SIGNUPS=off");
+    const ci = await clone("run5", compose("imported"));
+    assert.match(await ci.skep("deploy", 1, inCi), /has no values for \.env/);
     assert.deepEqual(await environmentOf(owner), ["DB=live"]);
   });
 

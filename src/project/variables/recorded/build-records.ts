@@ -15,7 +15,14 @@ import { buildPart, hasComposeFiles, replay } from "./replay.ts";
 export interface Redeploy {
   readonly reading: Pick<
     LoadedCheckout,
-    "model" | "inputs" | "context" | "variables" | "referenced" | "envFileUsers" | "inferredFiles"
+    | "model"
+    | "inputs"
+    | "context"
+    | "variables"
+    | "referenced"
+    | "envFileUsers"
+    | "missing"
+    | "inferredFiles"
   >;
   /**
    * The current release's services, grouped by their inputs, with the group of the last deploy first. Before the first

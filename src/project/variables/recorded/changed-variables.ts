@@ -25,6 +25,7 @@ import {
 import { type Redeploy, secretVariables } from "./build-records.ts";
 import type { Exists } from "./changed-sources.ts";
 import { type InputGroup, withStoredValues } from "./input-groups.ts";
+import { lostFiles } from "./lost-files.ts";
 import { differingServices, hasComposeFiles, replay, runtimePart, wholeService } from "./replay.ts";
 
 type Reading = Redeploy["reading"];
@@ -70,7 +71,7 @@ export function changedVariableSources(
   const all = reading.model.services.map(({ name }) => scopedName(stack, name));
   const isEarlier = (name: string) => earlier.some(({ services }) => services.includes(name));
   const skipped = all.filter((name) => !deployed.includes(name));
-  return variableFindings(stack, [
+  const findings = variableFindings(stack, [
     ...findChanges({ inputs: lastInputs, services: deployed.filter((name) => !isEarlier(name)) }),
     ...earlier.flatMap(({ inputs, services }) =>
       findChanges({ inputs, services: services.filter((name) => deployed.includes(name)) }),
@@ -80,6 +81,14 @@ export function changedVariableSources(
       ({ cause }) => cause === "private-file",
     ),
   ]);
+  // The baseline has today's store, so it does not show what a cleared store has taken from the running services.
+  const lost = lostFiles(lastInputs, reading.inputs, reading).map(
+    (path): Finding => ({
+      kind: "variable",
+      text: `has no values for ${path}, which the store no longer supplies; deploy with them, or store them again with \`skep env import\``,
+    }),
+  );
+  return [...findings, ...lost];
 }
 
 function changesIn(scope: Scope, deployer: Deployer): Change[] {
@@ -93,18 +102,23 @@ function changesIn(scope: Scope, deployer: Deployer): Change[] {
   return names.flatMap((name) => {
     const [old, now] = [before(name)[0], after(name)[0]];
     if (old?.value === now?.value) return [];
-    const [from, to] = [old?.source, now?.source];
-    const oldPath = from?.kind === "shell" ? undefined : from?.path;
+    const oldPath = old?.source.kind === "shell" ? undefined : old?.source.path;
+    const isTracked = files.find(({ path }) => path === oldPath)?.copy?.Owner === gitOwner;
+    // Older clients record a checkout as the source of a tracked file.
+    const from: VariableSource | undefined =
+      old?.source.kind === "private" && isTracked
+        ? { kind: "git", path: old.source.path }
+        : old?.source;
+    const to = now?.source;
     const isInOldFile = ({ source }: { source: VariableSource }) =>
       source.kind !== "shell" && source.path === oldPath;
-    const isTracked = files.find(({ path }) => path === oldPath)?.copy?.Owner === gitOwner;
     return {
       name,
       from,
       to,
       oldValue: old?.value,
       isKnownSource: running.some((source) => isSameSource(source, to)),
-      isLineMissing: from?.kind === "private" && !isTracked && !after(name).some(isInOldFile),
+      isLineMissing: from?.kind === "private" && !after(name).some(isInOldFile),
       previousEnvFiles: oldPath && !(now && isInOldFile(now)) ? scope.previousEnvFiles : undefined,
     };
   });

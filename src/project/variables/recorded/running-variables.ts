@@ -98,7 +98,8 @@ function variablesOfGroup(
       const isPassedOn = isInline
         ? expected[name] === project.variables(name)
         : fromFiles.length === 0;
-      const fromProject = (isPassedOn && passedOn) || (isInline ? [composeSource] : fromFiles);
+      const fromProject =
+        (isPassedOn && passedOn) || (isInline ? [composeSource, ...fromFiles] : fromFiles);
       const wanted = expected[name];
       const isManual = wanted !== value && !wanted?.includes(hiddenValue);
       if (isManual) return [manualSource, ...(wanted === undefined ? [] : fromProject)];

@@ -44,6 +44,8 @@ export class SourcesPlay {
   #deployedFile: Values | undefined = {};
   #production: Production = { env: {}, route: "", migrations: [] };
   #hasOwnFile = false;
+  /** What a change that was only stored has said about the next deploy. */
+  #pendingWarnings: string[] = [];
   readonly #everRan = new Set<string>();
   readonly #everUnset = new Set<string>();
   #count = 0;
@@ -207,7 +209,9 @@ export class SourcesPlay {
         insists && (await this.#run(kind, user, `${line} --on-undo warn`, asksFor, false, mayFail))
       );
     }
-    const request = { kind, asksFor, warnings };
+    const request = { kind, asksFor, warnings: [...warnings, ...this.#pendingWarnings] };
+    if (kind === "deploy") this.#pendingWarnings = [];
+    else if (output.includes("no release was made")) this.#pendingWarnings.push(...warnings);
     checkValues(before, after, request);
     checkFallbacks(after, request, this.#everRan);
     checkRoute(before, after, request);

@@ -77,6 +77,17 @@ table("the guard reports", findingsOf, {
     [apiEnv("A=1"), ci, ci, ci, apiEnv("A=2\nDEBUG=1", "CI:/1")],
     /^takes A .*\nadds DEBUG/,
   ],
+  "a colleague's line that a commit uncovers": [
+    [
+      { by: "bob", files: { "api.env": "A=dev", "git-last.env": "A=0" } },
+      { ...ci, files: { "git-last.env": "" } },
+    ],
+    /^takes A from api\.env of bob, which the last deploy took from git-last\.env in Git; to choose/,
+  ],
+  "a deploy without the values of an import that has been removed": [
+    [{ ...ci, imported: { ".env": "TAG=5" } }, ci],
+    /^has no values for \.env, which the store no longer supplies/,
+  ],
   "a colleague's other value": [
     [dotenv("DB=a"), dotenv("DB=b", "bob")],
     /^takes DB from the private \.env, .* of ann; to keep what runs, deploy without your \.env$/,
@@ -166,6 +177,7 @@ table("the guard passes", findingsOf, {
     { ...ci, stored: { TAG: "1" } },
     { ...ci, stored: { TAG: "1" }, shell: { TAG: "3" } },
   ),
+  "the first value from CI's shell": passes({}, { ...ci, shell: { DB: "a" } }),
   "the same value from elsewhere": passes({ shell: { DB: "a" } }, dotenv("DB=a", "bob")),
   "what `skep env` has stored since": passes({ shell: { DB: "a" } }, { stored: { DB: "b" } }),
   "the shell's variable of a skipped service": passes({ shell: { TAG: "2" } }, { only: ["s_api"] }),

@@ -11,7 +11,10 @@ services:
   web: { image: "web:\${TAG:-1}", environment: [DB, MODE=live] }
   api:
     build: { context: ., secrets: [key] }
-    env_file: [{ path: git.env, required: false }, { path: api.env, required: false }]
+    env_file:
+      - { path: git.env, required: false }
+      - { path: api.env, required: false }
+      - { path: git-last.env, required: false }
 secrets: { key: { environment: KEY } }`;
 
 /** One deploy of a project with the services web and api. */
