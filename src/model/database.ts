@@ -1,11 +1,11 @@
 import {
   classifyDatabase,
-  type DatabaseClassification,
   databaseLabel,
   databaseLabelIn,
   haveSameDatabaseInputs,
   notADatabase,
 } from "../api/syntax/database.ts";
+import type { DatabaseClassification } from "../api/syntax/database-classification.ts";
 import { unrecordedDatabaseOf } from "../api/syntax/older-versions/unrecorded-database.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import { invalid } from "./common-checks.ts";

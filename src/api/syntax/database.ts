@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import type { DatabaseClassification } from "./database-classification.ts";
 import { programOf } from "./image-program.ts";
 import { shortReference } from "./image-reference.ts";
 import type { Labels } from "./service-labels.ts";
@@ -22,18 +23,6 @@ export interface DatabaseTraits {
   /** The targets of all mounts except anonymous volumes. */
   readonly explicitPaths: readonly string[];
   readonly isJob: boolean;
-}
-
-/** The result of `classifyDatabase`. The protobuf message of the same name stores it, and describes its fields. */
-export interface DatabaseClassification {
-  readonly isDatabase: boolean;
-  readonly engine: string;
-  readonly directory: string;
-  readonly isDirectoryExplicit: boolean;
-  readonly dataMounts: string[];
-  readonly isExclusive: boolean;
-  readonly hasStandardFiles: boolean;
-  readonly usesAnonymousVolume: boolean;
 }
 
 export const notADatabase: DatabaseClassification = {

@@ -1,4 +1,4 @@
-import type { DatabaseClassification } from "../syntax/database.ts";
+import type { DatabaseClassification } from "../syntax/database-classification.ts";
 import type { BlockerKind, UpdateReasonKind } from "../syntax/reasons/kinds.ts";
 import type { AutoscaleJson } from "./autoscale.ts";
 import type { DriverJson, ObjectJson, VersionJson } from "./common.ts";

@@ -1,4 +1,4 @@
-import type { DatabaseClassification } from "../../api/syntax/database.ts";
+import type { DatabaseClassification } from "../../api/syntax/database-classification.ts";
 import { programOf } from "../../api/syntax/image-program.ts";
 import { imageLabel } from "../../api/syntax/stack-label.ts";
 import type { Node } from "../../gen/skep/Node.ts";
@@ -80,24 +80,24 @@ function usesDifferentFiles(
     Boolean(after.imageVolumes?.length) && !after.database.isDirectoryExplicit;
   return (
     areDisjoint(before.dataMounts, after.dataMounts) ||
+    before.pgdata !== after.pgdata ||
     hasDirectoryMoved(before.database, after.database) ||
     (hasVolumeMoved && storesDataInVolume)
   );
 }
 
-// A directory that is not explicit may be any of the data mounts. An unknown one is assumed not to have moved.
+// A directory that is not explicit may be the image's default anywhere below a data mount, so it is assumed not to move.
 function hasDirectoryMoved(a: DatabaseClassification, b: DatabaseClassification): boolean {
-  if (a.directory === "" || b.directory === "") return false;
-  const candidatesOf = ({ isDirectoryExplicit, directory, dataMounts }: DatabaseClassification) =>
-    isDirectoryExplicit ? [directory] : dataMounts;
-  return !candidatesOf(a).some((path) => candidatesOf(b).includes(path));
+  return a.isDirectoryExplicit && b.isDirectoryExplicit && a.directory !== b.directory;
 }
 
 function storageOf(spec: ServiceSpec, nodes: readonly Node[]) {
-  const { image = "", mounts = [] } = spec.task?.container ?? {};
+  const { image = "", mounts = [], env = [] } = spec.task?.container ?? {};
   const database = databaseOf(spec);
   return {
     database,
+    // The classification omits a PGDATA that is on no mount, but the server still leaves its old files for it.
+    pgdata: env.find((entry) => entry.startsWith("PGDATA=")),
     program: programOf(image, ""),
     imageVolumes: imageVolumesOf(nodes, spec.task),
     dataMounts: mounts

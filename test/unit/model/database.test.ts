@@ -143,6 +143,14 @@ table(
       [data, withDirectory("/data")],
       "redis:8",
     ],
+    "is the newer one if an option names a folder of the mount, which may be the default": [
+      [data, withDirectory("/data/db")],
+      "redis:8",
+    ],
+    "is the older one if PGDATA has left the mount": [
+      [data, { ...data, env: ["PGDATA=/elsewhere"] }],
+      "redis:7",
+    ],
     "is the newer one if a directory is unknown": [[data, withDirectory("/data/$ID")], "redis:8"],
     "is the older one if an option has moved the directory": [
       [withDirectory("/data/7"), withDirectory("/data/8")],

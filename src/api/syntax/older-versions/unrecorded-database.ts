@@ -1,11 +1,11 @@
 import {
   classifyDatabase,
   commandLineOf,
-  type DatabaseClassification,
   type DatabaseTraits,
   dataDirectoriesOf,
   disablesPersistence,
 } from "../database.ts";
+import type { DatabaseClassification } from "../database-classification.ts";
 import { isWithin } from "../storage-path.ts";
 
 /**
