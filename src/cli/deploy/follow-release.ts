@@ -39,12 +39,28 @@ export async function awaitRelease(
     },
   );
   if (outcome === undefined) throw interrupted;
-  const title = `release ${number} of stack ${Stack}`;
-  const note = release.Failure
-    ? `${title} failed, and its undoing is blocked: ${release.Failure.Message}`
-    : `${title} is blocked, and the cluster keeps trying; ${waitHint}; to deploy a correction, first undo it with \`skep stack rollback ${Stack}\``;
-  await throwUnlessDone(session, outcome, note);
+  if (outcome.kind === "blocked" && outcome.part === "tasks")
+    await throwUnlessDone(session, outcome, await blockedNote(session, release, waitHint));
   return release;
+}
+
+async function blockedNote(
+  session: Session,
+  release: ReleaseJson,
+  waitHint: string,
+): Promise<string> {
+  const { Stack, Failure } = release;
+  const title = `release ${release.Number} of stack ${Stack}`;
+  if (Failure) return `${title} failed, and its undoing is blocked: ${Failure.Message}`;
+  const releases = await listReleases(session, Stack);
+  const current = releases.find(({ State }) => State === "deployed");
+  const outages = current ? await readOutageMessages(session, current).catch(() => []) : [];
+  // The release may have failed by the time that somebody reads this. Without `--to`, a rollback would then go too far.
+  const undo = `skep stack rollback ${Stack}${current ? ` --to ${current.Number}` : ""}`;
+  return [
+    ...(outages.length > 0 ? [`stack ${Stack} is not serving meanwhile:`, ...outages] : []),
+    `${title} is blocked, and the cluster keeps trying until it times out; ${waitHint}; to undo it now, as a corrected deploy needs, run \`${undo}\``,
+  ].join("\n");
 }
 
 // A release that has failed is "done" too, once its services are back. The callers describe the failure.

@@ -67,7 +67,9 @@ async function rollback(
   const [newest] = releases;
   session.hide?.(values?.Hidden ?? []);
   if (session.interrupted.aborted) throw new Interrupted("interrupted: nothing was rolled back");
-  if (to === 0 && newest !== undefined && isReleaseInProgress(newest))
+  const targetsCurrent =
+    to === 0 || to === releases.find(({ State }) => State === "deployed")?.Number;
+  if (targetsCurrent && newest !== undefined && isReleaseInProgress(newest))
     return await undoRunningDeploy(session, newest, flags);
   const supportsEnvFiles = Boolean(values?.Imports); // Older managers omit this field.
   if (flags.keepVariables && !supportsEnvFiles)

@@ -9,7 +9,7 @@ import { type ChangeState, followUpGraceMs } from "./outcome.ts";
 /** A task without a health check runs for a moment even if it crashes on its data. */
 const stableMs = 2_000;
 /** After this time, the command names the services that are still starting, and ends. */
-const waitMaxMs = 600_000;
+const waitMaxMs = 120_000;
 
 /**
  * Waits for the services whose tasks a command has stopped as a side effect, such as by moving their volume. The

@@ -53,6 +53,17 @@ describe("the end of a changing command's wait", function () {
     let typo: DeployProject;
     let outputs: Promise<string>[];
     const outputOf = (index: number) => must(outputs[index], "a command");
+    // With its volume, the service stops its old task first.
+    const deployWrongPortLater = async () => {
+      const withRoute = (route: string, script: string) =>
+        filesOf(route, script, "volumes: [data:/data]");
+      const later = new DeployProject(cluster.first, "later", withRoute("later.test:80", serve));
+      await later.skep(deploy);
+      later.write(withRoute("later.test:80", `true; ${serve}`));
+      await later.skep(deploy);
+      later.write(withRoute("later.test:8080", serve));
+      return await later.skep(deploy, 1);
+    };
 
     before(async () => {
       const picky = projectOf("picky", "picky.test:80");
@@ -63,6 +74,7 @@ describe("the end of a changing command's wait", function () {
         typo.skep(deploy, 1),
         picky.skep("service update --constraint-add node.labels.disk==ssd picky_web", 1),
         projectOf("slow", "slow.test:80", slowScript).skep(deploy),
+        deployWrongPortLater(),
       ];
       await Promise.allSettled(outputs);
     });
@@ -74,6 +86,13 @@ describe("the end of a changing command's wait", function () {
       await typo.skep("stack rollback typo");
       typo.write(filesOf("typo.test:80"));
       assert.match(await typo.skep(deploy), /is serving/);
+    });
+
+    it("says if the site is down, and its advice never goes back too far", async () => {
+      const output = await outputOf(3);
+      assert.match(output, /not serving meanwhile.*`skep stack rollback later --to 2`/s);
+      assert.match(await typo.skep("stack rollback later --to 2"), /Undoing release 3/);
+      assert.doesNotMatch(await typo.skep("stack rollback later --to 2"), /^~ service/m);
     });
 
     it("is blocked by an update that no node can take, and its advice works", async () => {

@@ -28,7 +28,7 @@ import { healthTimeMs } from "../../../model/health-time.ts";
 import { beforeStopSignalMs } from "../../../model/networks/balancer-labels.ts";
 import { reasonOf, updateReasonOf, waitReasonOf } from "../../../model/reasons.ts";
 import { rollbackSettings } from "../../../model/rollback-settings.ts";
-import { timestampMs } from "../../../model/time.ts";
+import { durationMs, timestampMs } from "../../../model/time.ts";
 import { volumesOfTask } from "../../../model/volumes/tracking.ts";
 import { handoverWaitOf } from "../../../scheduler/handover-wait.ts";
 import { anchorOf, stoppingWriters } from "../../../scheduler/volumes/anchor.ts";
@@ -136,8 +136,10 @@ function allowedMs(task: Task): number {
   if (state === "RUNNING") return task.jobIteration === null ? 0 : never;
   const wait = waitReasonOf(task);
   if (wait === "pulling") return silentPullMs;
-  const hasNoAllowance = wait === "node-wait" || wait === "closed-port" || wait === "wrong-port";
-  if (state !== "STARTING" || hasNoAllowance) return 0;
+  if (state !== "STARTING" || wait === "node-wait") return 0;
+  // A program may pass its health check on one port before it opens the routed one.
+  if (wait === "closed-port" || wait === "wrong-port")
+    return durationMs(task.spec?.container?.healthcheck?.startPeriod ?? null, 0);
   return reasonOf(task)?.allowedMs || healthTimeMs(task.spec);
 }
 

@@ -10,6 +10,7 @@ import { having, table } from "../../../../support/tables.ts";
 
 const timestamp = { seconds: 1_700_000_000 };
 const nowMs = timestamp.seconds * 1_000 + 100_000;
+const slowTask = { container: { image: "app", healthcheck: { startPeriod: { seconds: 300 } } } };
 const waiting = (state: TaskState, kind?: TaskReasonKind, allowedMs = 0): TaskInput => ({
   nodeId: state === "PENDING" ? "" : "node1",
   status: { state, timestamp, ...(kind && { err: "the reason", reason: { kind, allowedMs } }) },
@@ -63,6 +64,13 @@ table(
     "is blocked by a wrong port": [
       [[waiting("STARTING", "wrong-port")]],
       having({ kind: "wrong-port", remedy: /correct the route/ }),
+    ],
+    "is not blocked by a port during the start period of its health check": [
+      [
+        [{ ...waiting("STARTING", "wrong-port"), spec: slowTask }],
+        { spec: aServiceSpec({ task: slowTask }) },
+      ],
+      undefined,
     ],
     "is only as blocked as the task that may still start": [
       [[noNode, { ...waiting("STARTING", "closed-port"), slot: 2 }], two],
