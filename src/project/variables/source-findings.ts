@@ -1,5 +1,6 @@
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { InputFileJson } from "../../api/wire/variables.ts";
+import { assert } from "../../base/assert.ts";
 import { groupBy } from "../../base/lists.ts";
 import {
   type Checkout,
@@ -130,7 +131,8 @@ function adviceOf(
       return `to choose the value, run \`skep env set -p ${stack} ${names[0]}\``;
     case "private-file": {
       const file = isLineMissing ? from : to;
-      return `to keep what runs, deploy without your ${file?.kind === "private" ? file.path : "file"}`;
+      assert(file?.kind === "private", "the cause is a private file");
+      return `to keep what runs, deploy without your ${file.path}`;
     }
   }
 }

@@ -1,6 +1,6 @@
 import { relative } from "node:path";
 import { hiddenValue } from "../../../api/syntax/diff-values.ts";
-import { temporaryLabel } from "../../../api/syntax/temporary-label.ts";
+import { temporaryRunIn } from "../../../api/syntax/temporary-label.ts";
 import type { ServiceSpecJson } from "../../../api/wire/service.ts";
 import { scopedName } from "../../names.ts";
 import type { UpContext } from "../../semantics/draft.ts";
@@ -46,7 +46,7 @@ export function runningVariables(
       ),
     ),
     ...specs
-      .filter(({ Name, Labels }) => !released.includes(Name) && !Labels[temporaryLabel])
+      .filter(({ Name, Labels }) => !released.includes(Name) && !temporaryRunIn(Labels))
       .flatMap((spec) => environmentOf(spec, () => [manualSource])),
   ];
 }

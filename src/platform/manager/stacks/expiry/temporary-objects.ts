@@ -1,4 +1,4 @@
-import { temporaryLabel } from "../../../../api/syntax/temporary-label.ts";
+import { temporaryRunIn } from "../../../../api/syntax/temporary-label.ts";
 import type { Clock } from "../../../../base/clock.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import { type FileObject, fileTables } from "../../../../manager/common/file-references.ts";
@@ -75,8 +75,8 @@ export class TemporaryObjects implements Reconciler {
 
 // Includes the stack, so that a deployer's label cannot affect the objects of another stack.
 function keysOfObject(object: Service | FileObject | undefined): string[] {
-  const run = object?.spec?.annotations?.labels[temporaryLabel];
-  return run ? [`${stackOfSpec(object.spec)}/${run}`] : [];
+  const run = temporaryRunIn(object?.spec?.annotations?.labels);
+  return run ? [`${stackOfSpec(object?.spec)}/${run}`] : [];
 }
 
 // Such an object stays in the store until its last task has stopped.
