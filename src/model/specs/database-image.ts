@@ -1,4 +1,3 @@
-import type { DatabaseClassification } from "../../api/syntax/database-classification.ts";
 import { programOf } from "../../api/syntax/image-program.ts";
 import { imageLabel } from "../../api/syntax/stack-label.ts";
 import type { Node } from "../../gen/skep/Node.ts";
@@ -80,16 +79,21 @@ function usesDifferentFiles(
     Boolean(after.imageVolumes?.length) && !after.database.isDirectoryExplicit;
   return (
     areDisjoint(before.dataMounts, after.dataMounts) ||
-    before.pgdata !== after.pgdata ||
-    hasDirectoryMoved(before.database, after.database) ||
+    hasDirectoryMoved(before, after) ||
     (hasVolumeMoved && storesDataInVolume)
   );
 }
 
 // A directory that is not explicit may be the image's default anywhere below a data mount, so it is assumed not to move.
-function hasDirectoryMoved(a: DatabaseClassification, b: DatabaseClassification): boolean {
-  return a.isDirectoryExplicit && b.isDirectoryExplicit && a.directory !== b.directory;
+function hasDirectoryMoved(before: Storage, after: Storage): boolean {
+  const [a, b] = [before.database, after.database];
+  if (a.isDirectoryExplicit && b.isDirectoryExplicit) return a.directory !== b.directory;
+  const namesSameDirectory =
+    (a.isDirectoryExplicit || b.isDirectoryExplicit) && a.directory === b.directory;
+  return before.pgdata !== after.pgdata && !namesSameDirectory;
 }
+
+type Storage = ReturnType<typeof storageOf>;
 
 function storageOf(spec: ServiceSpec, nodes: readonly Node[]) {
   const { image = "", mounts = [], env = [] } = spec.task?.container ?? {};

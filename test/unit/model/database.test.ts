@@ -131,6 +131,13 @@ table(
   },
 );
 
+it("a rollback keeps PostgreSQL's newer image if PGDATA only names the same directory", () => {
+  const mount = volume("/var/lib/postgresql/data");
+  const newer = accepted("postgres:17", { ...mount, env: ["PGDATA=/var/lib/postgresql/data"] });
+  const restored = withDatabaseImageOf(accepted("postgres:16", mount), newer);
+  assert.equal(restored.task?.container?.image, "postgres:17");
+});
+
 const withDirectory = (path: string) => ({ ...data, args: ["--dir", path] });
 
 table(
