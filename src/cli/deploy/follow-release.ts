@@ -55,8 +55,8 @@ async function blockedNote(
   const releases = await listReleases(session, Stack);
   const current = releases.find(({ State }) => State === "deployed");
   const outages = current ? await readOutageMessages(session, current).catch(() => []) : [];
-  // The release may have failed by the time that somebody reads this. Without `--to`, a rollback would then go too far.
-  const undo = `skep stack rollback ${Stack}${current ? ` --to ${current.Number}` : ""}`;
+  // The release may have ended by the time that somebody reads this. A plain rollback would then undo the one before.
+  const undo = `skep stack rollback ${Stack} --cancel ${release.Number}`;
   return [
     ...(outages.length > 0 ? [`stack ${Stack} is not serving meanwhile:`, ...outages] : []),
     `${title} is blocked, and the cluster keeps trying until it times out; ${waitHint}; to undo it now, as a corrected deploy needs, run \`${undo}\``,

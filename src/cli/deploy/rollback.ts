@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import { isReleaseInProgress } from "../../api/wire/release.ts";
@@ -35,6 +35,12 @@ export function addRollback(parent: Command, open: OpenSession): void {
         "--to <release>",
         "number of the release (default: the last successful one before the current release)",
       )
+      .addOption(
+        new Option(
+          "--cancel <release>",
+          "only undo this release, and only if it is still being deployed",
+        ).conflicts("to"),
+      )
       .option(
         "--keep-variables",
         "give the earlier release today's stored variables and rotated secrets",
@@ -59,6 +65,8 @@ async function rollback(
   parseWaitTimeout(flags);
   // 0 leaves the choice of the release to the leader.
   const to = flags.to === undefined ? 0 : parseReleaseNumber("--to", flags.to);
+  const cancelled =
+    flags.cancel === undefined ? undefined : parseReleaseNumber("--cancel", flags.cancel);
   const stack = await resolveStackName(name, flags);
   const [releases, values] = await Promise.all([
     listReleases(session, stack),
@@ -67,10 +75,12 @@ async function rollback(
   const [newest] = releases;
   session.hide?.(values?.Hidden ?? []);
   if (session.interrupted.aborted) throw new Interrupted("interrupted: nothing was rolled back");
-  const targetsCurrent =
-    to === 0 || to === releases.find(({ State }) => State === "deployed")?.Number;
-  if (targetsCurrent && newest !== undefined && isReleaseInProgress(newest))
-    return await undoRunningDeploy(session, newest, flags);
+  const isRunning = newest !== undefined && isReleaseInProgress(newest);
+  if (cancelled !== undefined && !(isRunning && newest.Number === cancelled))
+    return session.print(
+      `Release ${cancelled} of stack ${stack} is not being deployed, so nothing was undone.`,
+    );
+  if (to === 0 && isRunning) return await undoRunningDeploy(session, newest, flags);
   const supportsEnvFiles = Boolean(values?.Imports); // Older managers omit this field.
   if (flags.keepVariables && !supportsEnvFiles)
     throw new Error(

@@ -39,7 +39,10 @@ export async function waitForRestarts(
     return { change, routes: routesOfServices(awaited), value: services };
   };
   try {
-    const limits = { graceMs: followUpGraceMs, untilMs: untilMs ?? session.now() + waitMaxMs };
+    const limits = {
+      graceMs: followUpGraceMs,
+      untilMs: Math.min(untilMs ?? Number.POSITIVE_INFINITY, session.now() + waitMaxMs),
+    };
     const { outcome, value: services } = await awaitOutcome(session, observe, limits);
     const causes = outcome?.kind === "blocked" && outcome.part === "tasks" ? outcome.causes : [];
     for (const text of [...causes, ...notRunningMessages(services, causes)])

@@ -82,17 +82,20 @@ describe("the end of a changing command's wait", function () {
     it("is blocked by a wrong routed port, and its advice works", async () => {
       const output = await outputOf(0);
       assert.match(output, /routed port 8080 \(the task listens on 80\); correct the route/);
-      assert.match(output, /release 1 of stack typo is blocked.*`skep stack rollback typo`/s);
-      await typo.skep("stack rollback typo");
+      assert.match(
+        output,
+        /release 1 of stack typo is blocked.*`skep stack rollback typo --cancel 1`/s,
+      );
+      await typo.skep("stack rollback typo --cancel 1");
       typo.write(filesOf("typo.test:80"));
       assert.match(await typo.skep(deploy), /is serving/);
     });
 
     it("says if the site is down, and its advice never goes back too far", async () => {
       const output = await outputOf(3);
-      assert.match(output, /not serving meanwhile.*`skep stack rollback later --to 2`/s);
-      assert.match(await typo.skep("stack rollback later --to 2"), /Undoing release 3/);
-      assert.doesNotMatch(await typo.skep("stack rollback later --to 2"), /^~ service/m);
+      assert.match(output, /not serving meanwhile.*`skep stack rollback later --cancel 3`/s);
+      assert.match(await typo.skep("stack rollback later --cancel 3"), /Undoing release 3/);
+      assert.match(await typo.skep("stack rollback later --cancel 3"), /nothing was undone/);
     });
 
     it("is blocked by an update that no node can take, and its advice works", async () => {

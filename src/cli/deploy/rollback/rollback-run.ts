@@ -12,6 +12,7 @@ import type { ReleaseFlags } from "../submit.ts";
 
 export interface RollbackFlags extends ReleaseFlags, ProjectFlags {
   readonly to?: string;
+  readonly cancel?: string;
   readonly keepVariables?: boolean;
   readonly keepChanges?: boolean;
   readonly allowDowngrade?: boolean;

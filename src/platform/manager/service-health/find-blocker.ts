@@ -89,7 +89,7 @@ function kindOf(task: Task): BlockerKind {
 function remedyOf(service: Service, waiting: WaitingTask | undefined): string {
   const name = nameOf(service);
   if (waiting?.kind === "wrong-port" || waiting?.kind === "closed-port")
-    return "correct the route or the program's address, or give a slow program a health check with a start period";
+    return "correct the route or the program's address, or give a slow program a health check on that port";
   const reason = waiting?.kind === "placement" ? waitReasonOf(waiting.task) : undefined;
   if (reason !== undefined) return placementRemedies[reason] ?? "";
   return `to see what its tasks wait for, run "skep service ps --no-trunc ${name}"`;

@@ -36,6 +36,9 @@ import { fencedAnchorOf } from "../../../scheduler/volumes/database-fence.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { attemptsMax, failuresOf, latestTimeOf } from "./rollout.ts";
 
+/** With this, a wrong routed port is still reported before the node gives up on the task, after five minutes. */
+const portAllowanceMaxMs = 200_000;
+
 // These functions return the time from which inactivity counts as lack of progress: the last change, plus any delay
 // that the user's settings allow. They return `never` during work that will finish or fail on its own.
 
@@ -139,7 +142,10 @@ function allowedMs(task: Task): number {
   if (state !== "STARTING" || wait === "node-wait") return 0;
   // A program may pass its health check on one port before it opens the routed one.
   if (wait === "closed-port" || wait === "wrong-port")
-    return durationMs(task.spec?.container?.healthcheck?.startPeriod ?? null, 0);
+    return Math.min(
+      durationMs(task.spec?.container?.healthcheck?.startPeriod ?? null, 0),
+      portAllowanceMaxMs,
+    );
   return reasonOf(task)?.allowedMs || healthTimeMs(task.spec);
 }
 

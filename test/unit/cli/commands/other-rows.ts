@@ -365,6 +365,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
   rollback: {
     rest: ["shop"],
     rows: {
+      "--cancel": [bad("--cancel", "last", "the number of a release")],
       "--to": [bad("--to", "last", "the number of a release")],
       "--wait-timeout": [bad("--wait-timeout", "soon", duration)],
       "--on-undo": [bad("--on-undo", "never", "ask, warn, refuse")],
@@ -386,6 +387,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
   "stack rollback": {
     rest: ["shop"],
     rows: {
+      "--cancel": [bad("--cancel", "last", "the number of a release")],
       "--to": [
         bad("--to", "last", "the number of a release"),
         bad("--to", "0", "the number of a release"),
