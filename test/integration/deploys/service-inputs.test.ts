@@ -36,7 +36,7 @@ describe("the inputs of each service", function () {
     assert.equal(await app.skep("service exec web cat /conf"), "password=hunter1 level=debug");
     assert.match(await app.skep("env set DB=two"), /the secret url, which also needs TOKEN/);
     assert.equal(await app.skep("service exec web cat /run/secrets/url"), "token1@one");
-    assert.equal(await pendingOf(app), "DB=hidden_web\nLEVEL=\n");
+    assert.equal(await pendingOf(app), "DB=hidden_web\nLEVEL=\nPW=\nTOKEN=\nURL=\n");
     assert.doesNotMatch(await app.skep("deploy", 0, shell), /WARNING/);
     assert.equal(await app.skep("service exec web cat /run/secrets/url"), "token1@two");
   });
@@ -194,7 +194,10 @@ describe("the inputs of each service", function () {
     });
     const [both, shell] = ["deploy -f compose.yaml -f prod.yaml", { RELEASE: "1" }];
     await app.skep(`${both} --env-file prod.env`, 0, shell);
-    assert.match(await app.skep(both, 1, shell), /takes DB from \.env.*`--env-file prod\.env`/s);
+    assert.match(
+      await app.skep(both, 1, shell),
+      /takes DB from the private \.env.*`--env-file prod\.env`/s,
+    );
     assert.match(await app.skep(`${both} --env-file prod.env`, 1), /has no value for RELEASE/);
     assert.match(
       await app.skep("deploy --env-file prod.env", 1, shell),
