@@ -84,7 +84,8 @@ function usesDifferentFiles(
   );
 }
 
-// A directory that is not explicit may be the image's default anywhere below a data mount, so it is assumed not to move.
+// A directory that is not explicit may be the image's default anywhere below a data mount. Only a change of PGDATA then
+// shows that it has moved.
 function hasDirectoryMoved(before: Storage, after: Storage): boolean {
   const [a, b] = [before.database, after.database];
   if (a.isDirectoryExplicit && b.isDirectoryExplicit) return a.directory !== b.directory;

@@ -6,8 +6,9 @@ import { importedAt, overridesOf } from "./stored-files.ts";
 
 /**
  * The text to record for a private env file. A line that the store overrides does not run, so the change guard never
- * sees it, but `skep env unset` would fall back to it. Such a line therefore leaves the recorded line in place, and
- * stays in the checkout, unless it equals the imported line, or is the checkout's own line below a single stored value.
+ * sees it, but `skep env unset` would fall back to it. So the previously recorded line is used instead if an import
+ * overrides the line with another value, or if a single stored value overrides it and the recorded line is another
+ * checkout's.
  */
 export function withoutOverriddenLines(
   { Path, Text }: Pick<InputFileJson, "Path" | "Text">,

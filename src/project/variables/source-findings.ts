@@ -99,8 +99,9 @@ export function variableFindings(stack: string, changes: readonly ReportedChange
   return [...groups.values()].flatMap(([first, ...rest]): Finding | [] => {
     if (first === undefined) return [];
     const names = [...new Set([first, ...rest].map(({ name }) => name))];
+    const isAboutFile = first.cause === "private-file" || first.cause === "recorded-file";
     return {
-      kind: first.cause.endsWith("-file") ? "variable" : "sources",
+      kind: isAboutFile ? "variable" : "sources",
       text: `${summaryOf(first, names)}; ${adviceOf(stack, first, names)}`,
     };
   });
