@@ -9,7 +9,13 @@ export const headerOffsets = {
   additionalCount: 10,
 } as const;
 /** Masks for the header's flags field. */
-export const flagMasks = { response: 0x8000, truncated: 0x0200, responseCode: 0x000f } as const;
+export const flagMasks = {
+  response: 0x8000,
+  authoritative: 0x0400,
+  truncated: 0x0200,
+  recursionAvailable: 0x0080,
+  responseCode: 0x000f,
+} as const;
 /** The size of the type and class that follow a question's name. */
 export const typeAndClassBytes = 4;
 /** The length of an OPT record (RFC 6891) without options. */
@@ -18,7 +24,7 @@ export const bareOptBytes = 11;
 const nameBytesMax = 255;
 const labelBytesMax = 63;
 const optType = 41;
-/** Longer EDNS options are rejected as malformed, because they become part of the forwarding cache's key. */
+/** Longer EDNS options are rejected as malformed, because they are held in memory while the query is forwarded. */
 const optionBytesMax = 1_024;
 
 /** The bytes of a query's sections. */

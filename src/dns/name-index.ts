@@ -54,8 +54,6 @@ export interface NameSources {
 /** The result of looking up a name. */
 export interface ZoneName {
   readonly addresses: readonly string[];
-  /** Whether these are addresses of tasks, which change often, so that clients may cache them only briefly. */
-  readonly volatile: boolean;
 }
 
 /** What a name of a service resolves to on one network. */
@@ -174,9 +172,9 @@ export class NameIndex {
     const virtualIps = service.virtualIps.filter(
       (ip) => ip.networkId === networkId && ip.address !== "",
     );
-    const volatile = wantsTasks || service.mode !== "VIP" || virtualIps.length === 0;
-    const addresses = (volatile ? serving : virtualIps).flatMap(plainAddresses);
-    return { addresses, volatile, service, servingCount: serving.length };
+    const usesTasks = wantsTasks || service.mode !== "VIP" || virtualIps.length === 0;
+    const addresses = (usesTasks ? serving : virtualIps).flatMap(plainAddresses);
+    return { addresses, service, servingCount: serving.length };
   }
 
   #changeEndpoint(endpoint: NamedEndpoint, change: "add" | "delete"): void {
@@ -207,7 +205,7 @@ export class NameIndex {
 /** Merges several results; each address appears once. */
 export function mergeAnswers(answers: readonly ZoneName[]): ZoneName {
   const addresses = new Set(answers.flatMap((answer) => answer.addresses));
-  return { addresses: [...addresses], volatile: answers.some(({ volatile }) => volatile) };
+  return { addresses: [...addresses] };
 }
 
 function plainAddresses({

@@ -2,23 +2,30 @@ import { bigIntToIp, cidrContains, familyOf, parseCidr } from "../base/cidr.ts";
 import { type Answer, type Query, recordTypes, responseCodes } from "./wire.ts";
 import type { Zone } from "./zone.ts";
 
-/** TTL of a service's virtual IP, which does not change during the service's life. This is Docker's value. */
-const stableTtlSeconds = 600;
-/** TTL of the addresses of tasks, which change often. */
-const volatileTtlSeconds = 3;
+/** Even a virtual IP changes when its service is created again, and nginx keeps an address for its whole TTL. */
+const ttlSeconds = 3;
+/**
+ * Other types are forwarded, because an alias may be a real domain with SOA and TXT records. As with Docker, MX gets an
+ * empty answer, which makes mail go to the name's address (RFC 5321 §5.1).
+ */
+const localTypes: readonly number[] = [
+  recordTypes.a,
+  recordTypes.aaaa,
+  recordTypes.any,
+  recordTypes.mx,
+];
 
 const reverseSuffix = ".in-addr.arpa";
 const reverseSuffix6 = ".ip6.arpa";
 const addressesMax = 512;
 
-/** The zone's answer, or undefined if another server may know the name. `rotation` rotates the addresses. */
+/** The zone's answer, or undefined if the query is for another server. `rotation` rotates the addresses. */
 export function answerFromZone(query: Query, zone: Zone, rotation: number): Answer | undefined {
   const name = query.name.toLowerCase();
   const reversed = reversedAddress(name);
   if (reversed !== undefined) return answerReverse(query, zone, reversed);
-  const found = zone.lookup(name);
+  const found = localTypes.includes(query.type) ? zone.lookup(name) : undefined;
   if (found === undefined) return undefined;
-  const ttlSeconds = found.volatile ? volatileTtlSeconds : stableTtlSeconds;
   const addresses = found.addresses.filter(
     (address) =>
       query.type === recordTypes.any ||
@@ -56,7 +63,6 @@ function reversedAddress(name: string): string | undefined {
 
 function answerReverse(query: Query, zone: Zone, address: string): Answer | undefined {
   const target = zone.nameOf(address);
-  const ttlSeconds = volatileTtlSeconds;
   if (target !== undefined) {
     const wantsPtr = query.type === recordTypes.ptr || query.type === recordTypes.any;
     return {

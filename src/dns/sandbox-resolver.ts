@@ -6,35 +6,46 @@ import { duplicateSocket, sendDatagram } from "../base/kernel/namespace-socket.t
 import type { Logger } from "../base/log.ts";
 import { headerBytes, headerOffsets } from "./check-query.ts";
 import type { Forwarder } from "./handlers/forward.ts";
-import { resolveLocally, resolveOutside } from "./handlers/resolve.ts";
+import type { Upstreams } from "./handlers/forward-settings.ts";
+import { relayResponse, resolveLocally } from "./handlers/resolve.ts";
 import type { ResolverSockets } from "./sockets/resolver-sockets.ts";
+import type { Transport } from "./sockets/upstream-channel.ts";
 import { serveConnection } from "./tcp-connection.ts";
+import { truncate } from "./truncate.ts";
 import {
+  isTruncated,
   type Query,
   readQuery,
-  responseCodeOf,
-  responseCodes,
   rotateAnswer,
   withId,
-  writeAnswer,
-  writeError,
   writeFormatError,
 } from "./wire.ts";
 import type { Zone } from "./zone.ts";
 
-const connectionsMax = 64;
+/** Further connections are closed. */
+const connectionsMax = 512;
 const connectionIdleMs = 10_000;
 const tcpAnswerBytesMax = 65_535;
 /**
- * Queries of one sandbox that are forwarded at the same time. The limit is below the forwarder's, which all sandboxes
- * share.
+ * Queries of one sandbox that are forwarded at the same time, as with Docker. Further ones are dropped, and their
+ * clients send them again. The limit is below the forwarder's, which all sandboxes share.
  */
-const forwardedMax = 256;
+const forwardedMax = 1_024;
 const cachedAnswersMax = 256;
 const cachedQueryBytesMax = 300;
 /** A TCP connection that is still open after this time of draining is closed. */
 const drainMsMax = 15_000;
 const drainPollMs = 100;
+
+interface SandboxResolverDeps {
+  readonly zone: () => Zone;
+  readonly upstreams: () => Upstreams;
+  readonly forwarder: Forwarder;
+  /** False if the forwarder belongs to this sandbox alone, and sends from inside it. */
+  readonly forwardsFromHost: boolean;
+  readonly log: Logger;
+  readonly clock: Clock;
+}
 
 /**
  * The DNS resolver of one sandbox (a container's network namespace). Answers from its zone of cluster names, and
@@ -42,12 +53,7 @@ const drainPollMs = 100;
  */
 export class SandboxResolver {
   readonly sockets: ResolverSockets;
-  readonly #deps: {
-    readonly zone: () => Zone;
-    readonly forwarder: Forwarder;
-    readonly log: Logger;
-    readonly clock: Clock;
-  };
+  readonly #deps: SandboxResolverDeps;
   readonly #connections = new Set<TcpSocket>();
   /** Encoded answers for the current zone, by the query's bytes without its id. */
   readonly #answers = new Map<
@@ -66,10 +72,7 @@ export class SandboxResolver {
   #forwardedCount = 0;
 
   /** Takes over the sockets. Queries wait in them until `listen` is called. */
-  constructor(
-    sockets: ResolverSockets,
-    deps: { zone: () => Zone; forwarder: Forwarder; log: Logger; clock: Clock },
-  ) {
+  constructor(sockets: ResolverSockets, deps: SandboxResolverDeps) {
     this.sockets = sockets;
     this.#deps = deps;
   }
@@ -110,6 +113,7 @@ export class SandboxResolver {
     // Before `listen`, no Node socket owns the file descriptors, so close them directly.
     if (this.#udp === undefined) closeSync(this.sockets.udp);
     if (this.#tcp === undefined) closeSync(this.sockets.tcp);
+    if (!this.#deps.forwardsFromHost) this.#deps.forwarder.close();
     this.#udp?.close();
     this.#tcp?.close();
     this.#udp = undefined;
@@ -152,8 +156,8 @@ export class SandboxResolver {
       reply(local);
       return;
     }
-    const answer = await this.#forward(query);
-    reply(answer.length <= query.udpBytes ? answer : truncated(query, responseCodeOf(answer)));
+    const answer = await this.#forward(query, zone, "udp");
+    if (answer !== undefined) reply(truncate(answer, query, query.udpBytes));
   }
 
   #onFailure(error: unknown): void {
@@ -175,20 +179,22 @@ export class SandboxResolver {
     const query = readQuery(packet);
     if (zone === undefined) return undefined;
     if (query === undefined) return writeFormatError(packet);
-    return this.#resolve(query, zone, tcpAnswerBytesMax) ?? (await this.#forward(query));
+    return (
+      this.#resolve(query, zone, tcpAnswerBytesMax) ?? (await this.#forward(query, zone, "tcp"))
+    );
   }
 
   #resolve(query: Query, zone: Zone, bytesMax: number) {
     this.#rotation = (this.#rotation + 1) >>> 0;
-    const forwardsFromHost = this.#deps.forwarder.namespacePath === undefined;
-    return resolveLocally(query, zone, this.#rotation, bytesMax, forwardsFromHost);
+    return resolveLocally(query, zone, this.#rotation, bytesMax, this.#deps.forwardsFromHost);
   }
 
-  async #forward(query: Query): Promise<Buffer> {
-    if (this.#forwardedCount >= forwardedMax) return writeError(query, responseCodes.serverFailure);
+  async #forward(query: Query, zone: Zone, transport: Transport): Promise<Buffer | undefined> {
+    const { forwarder, upstreams } = this.#deps;
+    if (this.#forwardedCount >= forwardedMax || forwarder.isFull) return undefined;
     this.#forwardedCount += 1;
     try {
-      return await resolveOutside(query, this.#deps.forwarder, this.#deps.log);
+      return relayResponse(query, zone, await forwarder.forward(query, transport, upstreams()));
     } finally {
       this.#forwardedCount -= 1;
     }
@@ -218,6 +224,8 @@ export class SandboxResolver {
 
   #cache(packet: Buffer, { question }: Query, answer: Buffer): void {
     if (packet.length > cachedQueryBytesMax || this.#answers.size >= cachedAnswersMax) return;
+    // Rotating a truncated answer would never bring up the addresses that did not fit.
+    if (isTruncated(answer)) return;
     // Cache a copy, because it is rotated in place while the original may still be queued for sending.
     this.#answers.set(cacheKeyOf(packet), {
       answer: Buffer.from(answer),
@@ -229,9 +237,4 @@ export class SandboxResolver {
 /** The query's bytes after its id. */
 function cacheKeyOf(packet: Buffer): string {
   return packet.toString("latin1", headerOffsets.flags);
-}
-
-function truncated(query: Query, code: number): Buffer {
-  // With no room for records, the answer has only the question and the truncation flag.
-  return writeAnswer(query, { code, records: [], ttlSeconds: 0 }, 0);
 }

@@ -7,6 +7,7 @@ import {
   headerBytes,
   headerOffsets,
   isQuery,
+  typeAndClassBytes,
 } from "./check-query.ts";
 
 // DNS messages (RFC 1035 §4). dns2 decodes and encodes them. Cached and forwarded ones are handled as bytes.
@@ -18,6 +19,7 @@ const { TYPE, CLASS } = Packet;
 export const recordTypes = {
   a: TYPE.A,
   ptr: TYPE.PTR,
+  mx: TYPE.MX,
   aaaa: TYPE.AAAA,
   any: TYPE.ANY,
 } as const;
@@ -32,6 +34,13 @@ export const responseCodes = {
   /** Too large for the header's 4 bits. dns2 puts the upper bits in the OPT record (RFC 6891 §6.1.3). */
   badVersion: 16,
 } as const;
+
+const failureCodes: readonly number[] = [
+  responseCodes.serverFailure,
+  responseCodes.notImplemented,
+  responseCodes.refused,
+];
+const rejectionCodes = [...failureCodes, responseCodes.formatError];
 
 /** The largest answer by UDP for a client without EDNS. */
 const plainUdpBytes = 512;
@@ -102,15 +111,51 @@ export function readQuery(packet: Buffer): Query | undefined {
   };
 }
 
-/** Whether `packet` is the response to the query with this id and this question, byte for byte. */
+/** Whether `packet` is the response to the query with this id and this question, in any letter case. */
 export function isResponseTo(packet: Buffer, id: number, question: Buffer): boolean {
+  if (packet.length < headerBytes || isQuery(packet)) return false;
+  if (packet.readUInt16BE(headerOffsets.id) !== id) return false;
+  const questionCount = packet.readUInt16BE(headerOffsets.questionCount);
+  // A server that rejects a query may send only a header.
+  if (questionCount === 0)
+    return packet.length === headerBytes && rejectionCodes.includes(responseCodeOf(packet));
+  const nameBytes = question.length - typeAndClassBytes;
+  const isSame = (byte: number, index: number) => {
+    const other = packet[headerBytes + index] ?? -1;
+    return byte === other || (index < nameBytes && lowerCase(byte) === lowerCase(other));
+  };
+  return questionCount === 1 && question.every(isSame);
+}
+
+/** A copy of an upstream server's response, with the client's id and letter case. */
+export function asResponseTo({ id, question }: Query, response: Buffer): Buffer {
+  const copy = withId(response, id);
+  if (copy.length > headerBytes) copy.set(question, headerBytes);
+  return copy;
+}
+
+/** Whether glibc would ask the next server after this response. */
+export function isServerFailure(packet: Buffer): boolean {
+  const code = responseCodeOf(packet);
+  if (code !== responseCodes.noError) return failureCodes.includes(code);
+  // A lame server neither has the zone nor recurses.
+  const { authoritative, recursionAvailable, truncated } = flagMasks;
+  const flags = packet.readUInt16BE(headerOffsets.flags);
   return (
-    packet.length >= headerBytes + question.length &&
-    packet.readUInt16BE(headerOffsets.id) === id &&
-    (packet.readUInt16BE(headerOffsets.flags) & flagMasks.response) !== 0 &&
-    packet.readUInt16BE(headerOffsets.questionCount) === 1 &&
-    packet.compare(question, 0, question.length, headerBytes, headerBytes + question.length) === 0
+    (flags & (authoritative | recursionAvailable | truncated)) === 0 &&
+    packet.readUInt16BE(headerOffsets.answerCount) === 0 &&
+    packet.readUInt16BE(headerOffsets.additionalCount) === 0
   );
+}
+
+/** Turns NXDOMAIN for the question's own name into an empty answer. Returns any other response unchanged. */
+export function withoutNameError(packet: Buffer): Buffer {
+  const hasAnswers = packet.readUInt16BE(headerOffsets.answerCount) > 0;
+  if (hasAnswers || responseCodeOf(packet) !== responseCodes.nameError) return packet;
+  const copy = Buffer.from(packet);
+  const flags = packet.readUInt16BE(headerOffsets.flags);
+  copy.writeUInt16BE(flags & ~flagMasks.responseCode, headerOffsets.flags);
+  return copy;
 }
 
 /** Whether a response was truncated, so that the query must be repeated by TCP. */
@@ -137,11 +182,38 @@ export function withLength(packet: Buffer): Buffer {
   return Buffer.concat([length, packet]);
 }
 
-/** A response to `query`. If it is longer than `bytesMax`, it has no records and the truncation flag is set. */
-export function writeAnswer(query: Query, answer: Answer, bytesMax: number): Buffer {
-  const whole = encode(query, answer, false);
-  if (whole.length <= bytesMax) return whole;
-  return encode(query, { ...answer, records: [] }, true);
+/** A response to `query`, of any length. */
+export function writeAnswer(query: Query, { code, records, ttlSeconds }: Answer): Buffer {
+  const { id, opcode, name, edns } = query;
+  // A response repeats these two flags (RFC 4035 §3.2.2).
+  const { rd, cd } = query.flags;
+  const header: Partial<Header> = {
+    id,
+    opcode,
+    rd,
+    cd,
+    qr: 1,
+    ra: 1,
+    rcode: code,
+  };
+  const packet = new Packet(new Packet.Header(header));
+  // The constructor would replace a type or class of 0.
+  packet.questions = [
+    Object.assign(new Packet.Question(name), { type: query.type, class: query.class }),
+  ];
+  packet.answers = records.map(
+    (record) =>
+      new Packet.Resource({
+        name,
+        type: TYPE[record.type],
+        class: CLASS.IN,
+        ttl: ttlSeconds,
+        ...contentOf(record),
+      }),
+  );
+  if (edns !== undefined)
+    packet.additionals = [makeOpt([], { doFlag: edns.doFlag, udpPayloadSize: udpBytesMax })];
+  return encodePacket.call(packet, new BitWriter());
 }
 
 /** Round-robin: moves the first record of a `writeAnswer` packet to the end, in place. */
@@ -161,7 +233,7 @@ export function rotateAnswer(packet: Buffer, questionBytes: number): void {
 
 /** A response with this code and no records. */
 export function writeError(query: Query, code: number): Buffer {
-  return encode(query, { code, records: [], ttlSeconds: 0 }, false);
+  return writeAnswer(query, { code, records: [], ttlSeconds: 0 });
 }
 
 /** The response to a malformed query, or undefined if the packet is not a query at all. */
@@ -189,38 +261,8 @@ function encodeHeader(fields: Partial<Header>): Buffer {
   return new Packet.Header(fields).toBuffer(new BitWriter() as BitWriter & dns2.Packet.Writer);
 }
 
-function encode(query: Query, { code, records, ttlSeconds }: Answer, truncated: boolean): Buffer {
-  const { id, opcode, name, edns } = query;
-  // A response repeats these two flags (RFC 4035 §3.2.2).
-  const { rd, cd } = query.flags;
-  const header: Partial<Header> = {
-    id,
-    opcode,
-    rd,
-    cd,
-    qr: 1,
-    ra: 1,
-    tc: truncated ? 1 : 0,
-    rcode: code,
-  };
-  const packet = new Packet(new Packet.Header(header));
-  // The constructor would replace a type or class of 0.
-  packet.questions = [
-    Object.assign(new Packet.Question(name), { type: query.type, class: query.class }),
-  ];
-  packet.answers = records.map(
-    (record) =>
-      new Packet.Resource({
-        name,
-        type: TYPE[record.type],
-        class: CLASS.IN,
-        ttl: ttlSeconds,
-        ...contentOf(record),
-      }),
-  );
-  if (edns !== undefined)
-    packet.additionals = [makeOpt([], { doFlag: edns.doFlag, udpPayloadSize: udpBytesMax })];
-  return encodePacket.call(packet, new BitWriter());
+function lowerCase(byte: number): number {
+  return byte >= 0x41 && byte <= 0x5a ? byte + 0x20 : byte;
 }
 
 function contentOf(record: AnswerRecord): Partial<dns2.Packet.Resource> {

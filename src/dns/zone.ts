@@ -112,7 +112,7 @@ function serviceAnswers(
     const serving =
       index.serviceAnswers(networkId, `tasks.${name}`).find(isOwnService)?.addresses ?? [];
     const addresses = serving.includes(addressOf(ownAddress)) ? serving : [addressOf(ownAddress)];
-    return { ...answer, addresses, volatile: true };
+    return { ...answer, addresses };
   });
 }
 
@@ -132,7 +132,7 @@ function chooseAnswer(
   const addresses = endpoints.flatMap((found) =>
     isRealName ? [...found.ofContainers, ...found.byName] : found.all,
   );
-  return addresses.length === 0 ? undefined : mergeAnswers([{ addresses, volatile: true }]);
+  return addresses.length === 0 ? undefined : mergeAnswers([{ addresses }]);
 }
 
 // Uses one network per service, so that no task is listed twice. Picks the network with the most serving tasks, because

@@ -1,4 +1,4 @@
-import { isIPv4, isIPv6, Socket } from "node:net";
+import { isIP, Socket } from "node:net";
 import { must } from "../../base/assert.ts";
 import { systemClock } from "../../base/clock.ts";
 import { systemRandom } from "../../base/random.ts";
@@ -24,8 +24,10 @@ const resolver = new ResolverProcess({
     if (supervisor.writable && supervisor.writableLength === 0) supervisor.write("\n");
   },
   hostUpstreams() {
-    const { servers } = readResolvConf(readText("/etc/resolv.conf"));
-    return [...servers.filter(isIPv4), ...servers.filter(isIPv6)];
+    const { servers, options } = readResolvConf(readText("/etc/resolv.conf"));
+    const valid = servers.filter((server) => isIP(server) !== 0);
+    // This is the default of resolv.conf(5).
+    return { servers: valid.length > 0 ? valid : ["127.0.0.1"], options };
   },
   copyFileOf: duplicateProcessFd,
   clock: systemClock,

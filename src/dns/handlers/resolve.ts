@@ -1,9 +1,7 @@
-import { errorMessage, isClusterError } from "../../base/errors.ts";
-import type { Logger } from "../../base/log.ts";
 import { answerFromZone, asksSingleLabelAddress, isInternalOnly } from "../records.ts";
-import { type Query, responseCodes, writeAnswer, writeError } from "../wire.ts";
+import { truncate } from "../truncate.ts";
+import { type Query, responseCodes, withoutNameError, writeAnswer, writeError } from "../wire.ts";
 import type { Zone } from "../zone.ts";
-import type { Forwarder } from "./forward.ts";
 
 const internetClass = 1;
 const anyClass = 255;
@@ -19,16 +17,14 @@ export function resolveLocally(
 ): Buffer | undefined {
   const emptyResponse = (code: number) => writeError(query, code);
   if (query.opcode !== queryOpcode) return emptyResponse(responseCodes.notImplemented);
-  if (query.class !== internetClass && query.class !== anyClass) {
-    return emptyResponse(responseCodes.refused);
-  }
   if (query.edns !== undefined && query.edns.version > 0)
     return emptyResponse(responseCodes.badVersion);
-  const answer = answerFromZone(query, zone, rotation);
-  if (answer !== undefined) return writeAnswer(query, answer, bytesMax);
+  const answer = isInternetClass(query) ? answerFromZone(query, zone, rotation) : undefined;
+  if (answer !== undefined) return truncate(writeAnswer(query, answer), query, bytesMax);
   // A container that is only on internal networks must not reach the outside, not even through DNS. Forwarding from
   // inside its sandbox is safe, because the same isolation applies.
-  if (forwardsFromHost && isInternalOnly(zone)) return emptyResponse(responseCodes.nameError);
+  if (forwardsFromHost && isInternalOnly(zone))
+    return emptyResponse(isInZone(query, zone) ? responseCodes.noError : responseCodes.nameError);
   // The client has already tried its search domains. As with Docker, the bare name gets an empty answer, since NXDOMAIN
   // for "com" would deny all names below it (RFC 8020).
   if (zone.searchesFirst && asksSingleLabelAddress(query))
@@ -36,21 +32,19 @@ export function resolveLocally(
   return undefined;
 }
 
-/**
- * The upstream server's answer, or SERVFAIL if there is none. A single-label name gets NXDOMAIN instead, since it most
- * likely refers to a container, and its absence is known even without upstream servers.
- */
-export async function resolveOutside(
-  query: Query,
-  forwarder: Forwarder,
-  log: Logger,
-): Promise<Buffer> {
-  try {
-    return await forwarder.forward(query);
-  } catch (error) {
-    log.debug({ err: errorMessage(error) }, "cannot resolve an outside name");
-    const isUnknown =
-      isClusterError(error) && error.code === "UNAVAILABLE" && asksSingleLabelAddress(query);
-    return writeError(query, isUnknown ? responseCodes.nameError : responseCodes.serverFailure);
-  }
+/** The client's response to a forwarded query. `upstream` is undefined if no server has responded. */
+export function relayResponse(query: Query, zone: Zone, upstream: Buffer | undefined): Buffer {
+  // NXDOMAIN for one type of a name in the zone would make a caching client forget the name's addresses too.
+  if (upstream !== undefined) return isInZone(query, zone) ? withoutNameError(upstream) : upstream;
+  // A single-label name most likely refers to a container, and its absence is known even without upstream servers.
+  const isUnknown = asksSingleLabelAddress(query);
+  return writeError(query, isUnknown ? responseCodes.nameError : responseCodes.serverFailure);
+}
+
+function isInternetClass(query: Query): boolean {
+  return query.class === internetClass || query.class === anyClass;
+}
+
+function isInZone(query: Query, zone: Zone): boolean {
+  return isInternetClass(query) && zone.lookup(query.name.toLowerCase()) !== undefined;
 }

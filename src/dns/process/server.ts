@@ -15,19 +15,21 @@ import {
   type StateUpdate,
 } from "../control/resolver-state.ts";
 import { Forwarder } from "../handlers/forward.ts";
+import type { Upstreams } from "../handlers/forward-settings.ts";
 import { serverAddresses } from "../named-servers.ts";
 import { copyConmonSocket } from "../older-versions/conmon-socket.ts";
 import { SandboxResolver } from "../sandbox-resolver.ts";
 import { hasRedirect, redirectPorts } from "../sockets/port-redirect.ts";
 import { openResolverSockets, type ResolverSockets } from "../sockets/resolver-sockets.ts";
+import { channelsIn } from "../sockets/upstream-channel.ts";
 import { Zones } from "./zones.ts";
 
 /** The concurrency limit for opening sandbox sockets. */
 const openingMax = 4;
 
 export interface DnsServerDeps {
-  /** The name servers of the host, in the order of preference. This is called for each forwarded query. */
-  readonly hostUpstreams: () => readonly string[];
+  /** The host's resolv.conf. This is called for each forwarded query. */
+  readonly hostUpstreams: () => Upstreams;
   /** Duplicates a file descriptor of another process, if the kernel allows it. */
   readonly copyFileOf: (owner: ProcessRef, fd: number) => Promise<number | undefined>;
   readonly clock: Clock;
@@ -49,9 +51,7 @@ export class DnsServer {
 
   constructor(deps: DnsServerDeps) {
     this.#deps = deps;
-    const upstreams = () =>
-      this.#state.upstreams.length > 0 ? this.#state.upstreams : deps.hostUpstreams();
-    this.#forwarder = new Forwarder({ ...deps, upstreams });
+    this.#forwarder = new Forwarder({ ...deps, open: channelsIn() });
   }
 
   get state(): ResolverState {
@@ -160,16 +160,29 @@ export class DnsServer {
     );
   }
 
-  // A sandbox with custom DNS servers gets its own forwarder and cache, because the same address may be a different
+  // A sandbox with custom DNS servers gets its own forwarder, because the same address may be a different
   // server in each sandbox.
   #makeResolver(containerId: string, sandbox: Sandbox, sockets: ResolverSockets): SandboxResolver {
     const current = () => this.#state.sandboxes.get(containerId) ?? sandbox;
     const zone = () => this.#zones.of(current(), this.#state);
-    const upstreams = () => serverAddresses(current().upstreams, zone);
-    const forwarder =
-      sandbox.upstreams.length === 0
-        ? this.#forwarder
-        : new Forwarder({ ...this.#deps, upstreams }, sandbox.namespacePath);
-    return new SandboxResolver(sockets, { ...this.#deps, zone, forwarder });
+    const forwardsFromHost = sandbox.upstreams.length === 0;
+    const upstreams = (): Upstreams => {
+      const host = this.#deps.hostUpstreams();
+      const ofNode = this.#state.upstreams.length > 0 ? this.#state.upstreams : host.servers;
+      return {
+        servers: forwardsFromHost ? ofNode : serverAddresses(current().upstreams, zone),
+        options: [...host.options, ...(current().owner.dnsOptions ?? [])],
+      };
+    };
+    const forwarder = forwardsFromHost
+      ? this.#forwarder
+      : new Forwarder({ ...this.#deps, open: channelsIn(sandbox.namespacePath) });
+    return new SandboxResolver(sockets, {
+      ...this.#deps,
+      zone,
+      upstreams,
+      forwarder,
+      forwardsFromHost,
+    });
   }
 }

@@ -1,5 +1,6 @@
 import { addressOf } from "../../base/ip.ts";
 import { readText } from "../../base/read-text.ts";
+import { extendsWait } from "../../dns/handlers/forward-settings.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { readResolvConf, resolvConfText } from "../../local-networks/resolver-files.ts";
 import { hostGateway, usesHostNetwork } from "../../model/networks/host-network.ts";
@@ -45,14 +46,16 @@ export function hostsFile(task: Task, hostname: string, host: HostNames): string
 }
 
 /**
- * The /etc/resolv.conf of a task's container. With its own network namespace, it inherits the host's search domains but
- * not its options, because the host's `ndots` would send service names to external DNS first.
+ * The /etc/resolv.conf of a task's container. With its own network namespace, it inherits the host's search domains, but
+ * only those options that make it wait longer. The host's `ndots` would send service names to external DNS first.
  */
 export function resolvConfFile(task: Task, host: HostNames): string {
   const { nameservers = [], search = [], options = [] } = task.spec?.container?.dns ?? {};
   const settings = { dns: nameservers, dnsSearch: search, dnsOptions: options };
   const inherited = readResolvConf(host.resolvConf);
   const usesEmbeddedResolver = !usesHostNetwork(task.spec);
-  const defaults = usesEmbeddedResolver ? { ...inherited, options: [] } : inherited;
+  const defaults = usesEmbeddedResolver
+    ? { ...inherited, options: inherited.options.filter(extendsWait) }
+    : inherited;
   return resolvConfText(usesEmbeddedResolver, settings, defaults);
 }

@@ -9,8 +9,11 @@ const program = `
     ...query.subarray(12, query.indexOf(0, 12) + 5),
     ...(isCut ? [] : [0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 60, 0, 4, ...address.split(".")]),
   ]);
-  const udp = require("dgram").createSocket(listen.includes(":") ? "udp6" : "udp4", (query, peer) =>
-    setTimeout(() => udp.send(answer(query, query.includes("tcp", 12)), peer.port, peer.address), delayMs));
+  const udp = require("dgram").createSocket(listen.includes(":") ? "udp6" : "udp4", (query, peer) => {
+    const send = () => udp.send(answer(query, query.includes("tcp", 12)), peer.port, peer.address);
+    if (delayMs > 0) setTimeout(send, delayMs);
+    else send();
+  });
   require("net").createServer((socket) => socket.on("error", () => {}).on("data", (data) => {
     const packet = answer(data.subarray(2), false);
     socket.write(Buffer.from([0, packet.length, ...packet]));

@@ -39,7 +39,7 @@ const calls: Calls = {
       log,
     });
     const dns = new DnsServer({
-      hostUpstreams: () => upstreams,
+      hostUpstreams: () => ({ servers: upstreams, options: [] }),
       copyFileOf: async () => undefined,
       clock: systemClock,
       random: systemRandom,

@@ -2,10 +2,11 @@ import assert from "node:assert/strict";
 import dns2 from "dns2";
 import fc from "fast-check";
 import { must } from "../../../src/base/assert.ts";
-import { shortestTtlSeconds } from "../../../src/dns/handlers/cache.ts";
-import { resolveLocally } from "../../../src/dns/handlers/resolve.ts";
+import { relayResponse, resolveLocally } from "../../../src/dns/handlers/resolve.ts";
 import { isInternalOnly } from "../../../src/dns/records.ts";
+import { truncate } from "../../../src/dns/truncate.ts";
 import {
+  asResponseTo,
   isResponseTo,
   isTruncated,
   readQuery,
@@ -18,7 +19,7 @@ import {
 import type { Zone } from "../../../src/dns/zone.ts";
 import { buildZone, type ZoneInput } from "../../support/builds/build-zone.ts";
 
-const types = { A: 1, PTR: 12, MX: 15, AAAA: 28, DS: 43 } as const;
+const types = { A: 1, SOA: 6, PTR: 12, MX: 15, TXT: 16, AAAA: 28, SRV: 33, DS: 43 } as const;
 
 function queryPacket(name: string, type: number, qclass = 1): Buffer {
   const packet = new dns2.Packet();
@@ -185,7 +186,10 @@ describe("resolveLocally", () => {
       given: ["1.2.0.192.in-addr.arpa", types.PTR],
       want: "outside",
     },
-    { name: "refuses other classes than IN", given: ["web", types.A, 0, 3], want: [5] },
+    { name: "forwards other classes than IN", given: ["web", types.A, 0, 3], want: "outside" },
+    { name: "forwards SOA of an alias", given: ["www", types.SOA], want: "outside" },
+    { name: "forwards TXT of an alias", given: ["www", types.TXT], want: "outside" },
+    { name: "forwards SRV of a service", given: ["web", types.SRV], want: "outside" },
   ];
   for (const { name, given, want } of cases) {
     it(name, () => assert.deepEqual(ask(zone, ...given), want));
@@ -207,6 +211,8 @@ describe("resolveLocally", () => {
     const internal = buildZone({ ...input, attachments });
     assert.ok(isInternalOnly(internal));
     assert.deepEqual(ask(internal, "example.com", types.A), [3]);
+    assert.deepEqual(ask(internal, "example.com", types.TXT, 0, 3), [3]);
+    assert.deepEqual(ask(internal, "elsewhere", types.TXT), [0]);
     const both = buildZone({ ...input, attachments: [...attachments, ...input.attachments] });
     assert.equal(ask(both, "example.com", types.A), "outside");
   });
@@ -220,12 +226,21 @@ describe("resolveLocally", () => {
     assert.equal(ask(searching, "nas.lan", types.A), "outside");
   });
 
-  it("marks an answer that is too long as truncated", () => {
+  it("lets no upstream server deny a name of the zone", () => {
+    const relayed = (name: string, code: number) => {
+      const query = must(readQuery(queryPacket(name, types.TXT)), "query");
+      return responseCodeOf(relayResponse(query, zone, writeError(query, code)));
+    };
+    assert.deepEqual([relayed("Web", 3), relayed("web", 2), relayed("nas", 3)], [0, 2, 3]);
+  });
+
+  it("keeps the records that fit in a truncated answer", () => {
     const endpoints = Array.from({ length: 100 }, (_, index) => task(index));
     const full = buildZone({ ...input, endpoints });
     const query = must(readQuery(queryPacket("tasks.web", types.A)), "query");
     const small = must(resolveLocally(query, full, 0, 512), "answer");
     assert.ok(isTruncated(small) && small.length <= 512);
+    assert.equal(dns2.Packet.parse(small).answers.length, 30);
     assert.equal(ask(full, "tasks.web", types.A, 0, 1, 65_535).length, 101);
   });
 });
@@ -247,7 +262,7 @@ describe("DNS packets", () => {
     fc.assert(
       fc.property(fc.oneof(bytes, nearly), (packet) => {
         const query = readQuery(packet);
-        shortestTtlSeconds(packet);
+        truncate(Buffer.concat([good, packet]), must(readQuery(good), "query"), 100);
         if (query === undefined) {
           writeFormatError(packet);
           return;
@@ -286,7 +301,13 @@ describe("DNS packets", () => {
     assert.ok(isResponseTo(response, 4242, query.question));
     assert.equal(isResponseTo(response, 4243, query.question), false);
     assert.equal(isResponseTo(good, 4242, query.question), false);
-    const other = must(readQuery(queryPacket("A.example", types.A)), "query");
+    const mixedCase = must(readQuery(queryPacket("A.example", types.A)), "query");
+    assert.ok(isResponseTo(response, 4242, mixedCase.question));
+    assert.deepEqual(asResponseTo(mixedCase, response), writeError(mixedCase, 0));
+    const headerWith = (code: number) => patched(writeError(query, code).subarray(0, 12), 5, 0);
+    assert.ok(isResponseTo(headerWith(1), 4242, query.question));
+    assert.equal(isResponseTo(headerWith(3), 4242, query.question), false);
+    const other = must(readQuery(queryPacket("b.example", types.A)), "query");
     assert.equal(isResponseTo(response, 4242, other.question), false);
     assert.equal(withId(response, 7).readUInt16BE(0), 7);
     assert.equal(responseCodeOf(writeError(query, 5)), 5);

@@ -16,11 +16,7 @@ const queryFor = (question: string) =>
   must(readQuery(bytes(`0007 0100 0001 0000 0000 0000 ${question}`)), "query");
 
 function decoded(records: readonly AnswerRecord[]) {
-  const answer = writeAnswer(
-    queryFor("024d6500 00ff 0001"),
-    { code: 0, records, ttlSeconds: 3 },
-    65_535,
-  );
+  const answer = writeAnswer(queryFor("024d6500 00ff 0001"), { code: 0, records, ttlSeconds: 3 });
   return dns2.Packet.parse(answer).answers.map(({ address, domain }) => address ?? domain);
 }
 
