@@ -9,7 +9,10 @@ export interface Clock {
   now(): number;
   /** A monotonic clock in milliseconds. Only differences between two values are meaningful. */
   monotonic(): number;
-  /** Calls `fn` once after at least `delayMs`. A pending timer does not keep the process alive. */
+  /**
+   * Calls `fn` once after at least `delayMs` of monotonic time, which ignores steps of the wall clock and stands still
+   * during a suspend. To wait for a date, use `clock-steps.ts`. A pending timer does not keep the process alive.
+   */
   setTimer(delayMs: number, fn: () => void): Timer;
   /** The total time that this process has spent runnable but waiting for a CPU. */
   starvedMs?(): number;

@@ -1,5 +1,6 @@
 import { Backoff } from "../base/async/backoff.ts";
 import { type Clock, sleep, type Timer } from "../base/clock.ts";
+import { ClockStepWatch } from "../base/clock-steps.ts";
 import { isClusterError } from "../base/errors.ts";
 import { newId } from "../base/ids.ts";
 import type { Logger } from "../base/log.ts";
@@ -23,7 +24,7 @@ export interface Decision {
    * entries.
    */
   readonly changes: readonly ((tx: Transaction) => void)[];
-  /** Reconcile this key again at this time, in milliseconds of the wall clock. */
+  /** Reconcile this key again at this time, in milliseconds of the wall clock, or earlier if that clock is stepped. */
   readonly wakeAtMs?: number;
   /** Other keys that must be reconciled too. */
   readonly alsoDecide?: readonly string[];
@@ -68,12 +69,13 @@ export interface ReconcileLoopDeps {
 /**
  * Runs a reconciler. Events mark keys as dirty. The loop reconciles each dirty key on the newest state and commits the
  * changes. If another writer changed the same objects first, it reconciles again. It yields to other work every few
- * milliseconds.
+ * milliseconds. If the wall clock is stepped while a key waits for a time, it reconciles all keys.
  */
 export class ReconcileLoop {
   readonly #reconciler: Reconciler;
   readonly #deps: ReconcileLoopDeps;
   readonly #backoff: Backoff;
+  readonly #steps: ClockStepWatch;
   readonly #stopping = new AbortController();
   readonly #wakes = new Map<string, Timer>();
   readonly #rests = new Map<string, { readonly timer: Timer; isDirty: boolean }>();
@@ -90,6 +92,9 @@ export class ReconcileLoop {
     this.#reconciler = reconciler;
     this.#deps = deps;
     this.#backoff = new Backoff({ ...retryMs, random: deps.random });
+    this.#steps = new ClockStepWatch(deps.clock, () =>
+      this.#markKeys([...this.#wakes.keys(), ...reconciler.allKeys(deps.store.view())]),
+    );
   }
 
   /** Starts the loop. All keys are reconciled once. */
@@ -106,6 +111,7 @@ export class ReconcileLoop {
   async stop(): Promise<void> {
     this.#stopping.abort();
     for (const unsubscribe of this.#unsubscribe) unsubscribe();
+    this.#steps.stop();
     this.#timer?.cancel();
     for (const timer of this.#wakes.values()) timer.cancel();
     this.#wakes.clear();
@@ -206,14 +212,15 @@ export class ReconcileLoop {
   }
 
   #decide(view: StoreView, key: string): Decision {
-    const { clock, random } = this.#deps;
-    const context = { nowMs: clock.now(), newId: () => newId(random) };
+    const context = { nowMs: this.#steps.now(), newId: () => newId(this.#deps.random) };
     const decision = this.#reconciler.reconcile(view, key, context);
     for (const other of decision.alsoDecide ?? []) this.#mark(other);
     if (decision.restMs) this.#rest(key, decision.restMs);
     this.#wakes.get(key)?.cancel();
     this.#wakes.delete(key);
     if (decision.wakeAtMs !== undefined) this.#wakeIn(key, decision.wakeAtMs - context.nowMs);
+    if (this.#wakes.size > 0 && !this.#stopping.signal.aborted) this.#steps.start();
+    else this.#steps.stop();
     return decision;
   }
 

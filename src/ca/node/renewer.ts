@@ -1,12 +1,11 @@
 import { Backoff } from "../../base/async/backoff.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
+import { stepCheckMs } from "../../base/clock-steps.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
 import type { IdentitySource } from "../../rpc/credentials.ts";
 import { readCertificate, validityOf } from "../x509/certificate.ts";
 
-/** The maximum interval between checks of the wall clock, which may jump after a suspend or through NTP. */
-const recheckMs = 3 * 60_000;
 const retryRange = { initialMs: 1_000, maxMs: 60_000 };
 
 export interface RenewerDeps {
@@ -44,14 +43,14 @@ export interface RenewalState {
 
 /**
  * How long to wait until the renewal; 0 = renew now. A certificate that is not valid yet is renewed
- * too, because it may have been issued under a wrong clock. The result is at most three minutes, so that
+ * too, because it may have been issued under a wrong clock. The result is at most a minute, so that
  * clock jumps and suspends are noticed.
  */
 export function renewalWaitMs(state: RenewalState, nowMs: number, monotonicMs: number): number {
   const { fromMs, dueMs, isRequested, retryAtMs } = state;
   const isDue = isRequested || nowMs >= dueMs || nowMs < fromMs;
   const waitMs = isDue ? retryAtMs - monotonicMs : dueMs - nowMs;
-  return Math.min(Math.max(0, waitMs), recheckMs);
+  return Math.min(Math.max(0, waitMs), stepCheckMs);
 }
 
 /** Renews the node's certificate before it expires, and whenever `renewNow` is called. */

@@ -1,5 +1,6 @@
 import { BoundedQueue } from "../../base/async/bounded-queue.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
+import { setTimerAt } from "../../base/clock-steps.ts";
 import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { Random } from "../../base/random.ts";
@@ -18,8 +19,6 @@ const silenceMaxMs = 10_000;
 /** Maximum number of subscription messages queued for one node. */
 const commandsMax = 1_000;
 const reasonLengthMax = 300;
-/** The wait for `until` is split into steps, because timer delays are limited and the wall clock may change. */
-const untilStepMs = 60_000;
 
 export interface LogBrokerDeps {
   readonly store: Store;
@@ -245,9 +244,8 @@ export class LogBroker {
 
   #followUntil(subscription: Subscription, untilMs: number): void {
     const { clock } = this.#deps;
-    const delayMs = Math.min(untilMs - clock.now(), untilStepMs);
-    if (delayMs > 0) {
-      subscription.untilTimer = clock.setTimer(delayMs, () =>
+    if (untilMs > clock.now()) {
+      subscription.untilTimer = setTimerAt(clock, untilMs, () =>
         this.#followUntil(subscription, untilMs),
       );
       return;

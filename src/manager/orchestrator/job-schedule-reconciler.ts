@@ -16,8 +16,6 @@ export type ScheduleStep =
   | { readonly kind: "run" }
   | { readonly kind: "skip" };
 
-/** Maximum length of a timer. A longer one would be wrong after a change of the system time. */
-export const longestWaitMs = 3_600_000;
 /** Time allowed for a task to stop, on top of its configured grace period. */
 const stopMs = 30_000;
 
@@ -31,7 +29,7 @@ export function nextScheduleStep(
   if (schedule === undefined || service.pendingDelete) return { kind: "wait", untilMs: undefined };
   const dueMs = nextRunMs(schedule, scheduledUntilMs(service));
   if (dueMs === undefined) return { kind: "wait", untilMs: undefined };
-  if (dueMs > nowMs) return { kind: "wait", untilMs: Math.min(dueMs, nowMs + longestWaitMs) };
+  if (dueMs > nowMs) return { kind: "wait", untilMs: dueMs };
   if (service.stopped) return { kind: "skip" };
   const stoppedMs = stoppingUntilMs(service, tasks);
   if (stoppedMs > nowMs) return { kind: "wait", untilMs: stoppedMs };

@@ -1,7 +1,6 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import { jobTimeoutMs } from "../../model/job-timeout.ts";
 import { type Reconciler, restAfter } from "../../store/reconcile-loop.ts";
-import { longestWaitMs } from "./job-schedule-reconciler.ts";
 import { deadlineOf } from "./modes/job-runs.ts";
 
 /** Marks job runs that exceed their time limit. The service reconciler then stops their tasks. Keys are service ids. */
@@ -17,9 +16,8 @@ export const jobTimeoutReconciler: Reconciler = {
     const deadline = job && deadlineOf(job, tasks);
     if (!job?.jobStatus || deadline === undefined) return { changes: [] };
     if (nowMs < deadline.atMs) {
-      const wakeAtMs = Math.min(deadline.atMs, nowMs + longestWaitMs);
       // `restMs` rate-limits the reconciles of a job with many tasks.
-      return { changes: [], wakeAtMs, restMs: restAfter(tasks.length) };
+      return { changes: [], wakeAtMs: deadline.atMs, restMs: restAfter(tasks.length) };
     }
     const jobStatus = { ...job.jobStatus, exceededLimitMs: deadline.limitMs };
     return { changes: [(tx) => tx.update("service", { ...job, jobStatus })] };

@@ -1,5 +1,6 @@
 import type { EventJson } from "../../api/wire/event.ts";
 import { sleep } from "../../base/clock.ts";
+import { setTimerAt } from "../../base/clock-steps.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { EventFeed, EventRange } from "../../model/journal/journal-api.ts";
 import { timestampMs } from "../../model/time.ts";
@@ -50,8 +51,8 @@ async function events(request: RestRequest, context: RestContext): Promise<Reply
   const ending = new AbortController();
   if (untilMs !== undefined) {
     // If `until` is in the past, this manager may still have to apply the last changes.
-    const leftMs = Math.max(100, untilMs - context.clock.now());
-    const timer = context.clock.setTimer(leftMs, () => ending.abort());
+    const endMs = Math.max(untilMs, context.clock.now() + 100);
+    const timer = setTimerAt(context.clock, endMs, () => ending.abort());
     request.signal.addEventListener("abort", () => timer.cancel(), { once: true });
   }
   const signal = AbortSignal.any([request.signal, ending.signal]);

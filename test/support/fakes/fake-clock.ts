@@ -10,6 +10,7 @@ interface PendingTimer {
 export class FakeClock implements Clock {
   #nowMs: number;
   #sequence = 0;
+  #steppedMs = 0;
   readonly #startMs: number;
   readonly #timers = new Set<PendingTimer>();
 
@@ -19,7 +20,12 @@ export class FakeClock implements Clock {
   }
 
   now(): number {
-    return this.#nowMs;
+    return this.#nowMs + this.#steppedMs;
+  }
+
+  /** Steps the wall clock, as NTP or a resume from suspend does. The monotonic clock and the timers ignore it. */
+  step(ms: number): void {
+    this.#steppedMs += ms;
   }
 
   monotonic(): number {

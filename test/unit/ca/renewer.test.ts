@@ -67,12 +67,12 @@ describe("the certificate renewer", () => {
 
   const plan = { fromMs: 1_000_000, dueMs: 9_000_000, isRequested: false, retryAtMs: 0 };
   const waits: { name: string; given: Partial<typeof plan>; nowMs: number; want: number }[] = [
-    { name: "long before the renewal", given: {}, nowMs: 5_000_000, want: 180_000 },
+    { name: "long before the renewal", given: {}, nowMs: 5_000_000, want: 60_000 },
     { name: "shortly before the renewal", given: {}, nowMs: 8_999_000, want: 1_000 },
     { name: "when the renewal is due", given: {}, nowMs: 9_000_000, want: 0 },
     { name: "long after the certificate expired", given: {}, nowMs: 9e12, want: 0 },
     { name: "before the certificate is valid", given: {}, nowMs: 999_999, want: 0 },
-    { name: "when the certificate becomes valid", given: {}, nowMs: 1_000_000, want: 180_000 },
+    { name: "when the certificate becomes valid", given: {}, nowMs: 1_000_000, want: 60_000 },
     {
       name: "when a renewal was requested",
       given: { isRequested: true },
@@ -89,7 +89,7 @@ describe("the certificate renewer", () => {
       name: "after a failure, when the clock was corrected",
       given: { retryAtMs: 130_000 },
       nowMs: 5_000_000,
-      want: 180_000,
+      want: 60_000,
     },
     { name: "a failure long ago", given: { retryAtMs: 5 }, nowMs: 9e9, want: 0 },
   ];

@@ -141,10 +141,10 @@ describe("scheduled jobs", () => {
       want: { kind: "run" },
     },
     {
-      name: "check again within an hour",
+      name: "wait until a distant date",
       labels: { "skep.schedule": "@yearly" },
       atMs: noon,
-      want: { kind: "wait", untilMs: noon + 60 * minute },
+      want: { kind: "wait", untilMs: Date.UTC(2027, 0, 1) },
     },
     {
       name: "do not exist without the label",

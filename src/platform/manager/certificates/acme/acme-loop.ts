@@ -1,6 +1,7 @@
 import { setMaxListeners } from "node:events";
 import { backoffMs } from "../../../../base/async/backoff.ts";
 import type { Timer } from "../../../../base/clock.ts";
+import { ClockStepWatch } from "../../../../base/clock-steps.ts";
 import { errorMessage } from "../../../../base/errors.ts";
 import type { Acme } from "../../../../gen/skep/Acme.ts";
 import { type AcmeDeps, AcmeSession } from "./acme-session.ts";
@@ -9,8 +10,6 @@ import { type AcmeJob, mayStart, planJobs } from "./plan-jobs.ts";
 /** A deploy may change many certificates. Debouncing handles them in a single pass. */
 const debounceMs = 100;
 const retries = { initialMs: 1_000, maxMs: 60_000 };
-/** Caps the timer delay, because timers do not follow jumps of the wall clock. */
-const pollIntervalMs = 600_000;
 
 /** State that is discarded whenever the ACME settings or the account change. */
 interface AccountState {
@@ -24,6 +23,7 @@ interface AccountState {
 /** On the leader, starts the jobs of `planJobs` when they are due. While ACME is off, it has no timer. */
 export class AcmeLoop {
   readonly #deps: AcmeDeps;
+  readonly #steps: ClockStepWatch;
   readonly #running = new Map<string, AcmeJob & { readonly run: Promise<void> }>();
   #state: AccountState | undefined;
   #timer: { readonly timer: Timer; readonly atMs: number } | undefined;
@@ -31,6 +31,10 @@ export class AcmeLoop {
 
   constructor(deps: AcmeDeps) {
     this.#deps = deps;
+    this.#steps = new ClockStepWatch(deps.clock, () => {
+      this.#state?.backoffs.clear();
+      this.#scheduleIn(debounceMs);
+    });
   }
 
   start(): void {
@@ -47,6 +51,7 @@ export class AcmeLoop {
     this.#unsubscribe?.();
     this.#state?.abortController.abort();
     this.#state = undefined;
+    this.#steps.stop();
     this.#timer?.timer.cancel();
     await Promise.all([...this.#running.values()].map(({ run }) => run));
   }
@@ -62,6 +67,8 @@ export class AcmeLoop {
       setMaxListeners(0, abortController.signal); // A name check probes all of a name's addresses concurrently.
       this.#state = acme ? { identity, abortController, backoffs: new Map() } : undefined;
     }
+    if (acme) this.#steps.start();
+    else this.#steps.stop();
     this.#scheduleIn(debounceMs);
   }
 
@@ -76,16 +83,16 @@ export class AcmeLoop {
   }
 
   #startDueJobs(): void {
-    const { store, clock } = this.#deps;
+    const { store } = this.#deps;
     this.#timer = undefined;
-    const [view, state, nowMs] = [store.view(), this.#state, clock.now()];
+    const [view, state, nowMs] = [store.view(), this.#state, this.#steps.now()];
     const acme = view.cluster()?.acme;
     if (!acme || state === undefined) return;
     for (const host of state.backoffs.keys()) {
       if (host === "") continue; // The job that registers the account has no host.
       if (view.get("certificate", host) === undefined) state.backoffs.delete(host);
     }
-    const jobs = planJobs(acme, view.all("certificate"))
+    const jobs = planJobs(acme, view.all("certificate"), nowMs)
       .filter(({ host }) => !this.#running.has(host))
       .map((job) => ({
         ...job,
@@ -93,7 +100,7 @@ export class AcmeLoop {
       }))
       .sort((a, b) => a.atMs - b.atMs);
     const next = jobs.find(({ atMs }) => atMs > nowMs);
-    if (next !== undefined) this.#scheduleIn(Math.min(pollIntervalMs, next.atMs - nowMs));
+    if (next !== undefined) this.#scheduleIn(next.atMs - nowMs);
     for (const job of jobs) {
       if (job.atMs > nowMs) break;
       if (!mayStart(job, [...this.#running.values()])) continue;

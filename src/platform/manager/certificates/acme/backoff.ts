@@ -29,7 +29,13 @@ export function nextAcmeBackoff(
   return { error: message, failures: previousFailures + 1, since, retryAt };
 }
 
+/** When to retry; 0 for at once. A time beyond the longest backoff was set by a clock that was ahead, and is ignored. */
+export function acmeRetryAtMs(backoff: Setback | null | undefined, nowMs: number): number {
+  const retryAtMs = timestampMs(backoff?.retryAt);
+  return retryAtMs > nowMs + retryAfterMsMax ? 0 : retryAtMs;
+}
+
 /** Whether the retry time is still in the future. */
 export function isAcmeBackingOff(backoff: Setback | null | undefined, nowMs: number): boolean {
-  return timestampMs(backoff?.retryAt) > nowMs;
+  return acmeRetryAtMs(backoff, nowMs) > nowMs;
 }

@@ -4,6 +4,7 @@ import type { SiteCertificate } from "../../../../gen/skep/SiteCertificate.ts";
 import { dnsSpecFor } from "../../../../model/certificates/site-names.ts";
 import { timestampMs } from "../../../../model/time.ts";
 import { challengeNameOf } from "../dns/dns-proof.ts";
+import { acmeRetryAtMs } from "./backoff.ts";
 
 /**
  * A unit of ACME work: register the account, order a certificate, fetch renewal info ("ask"), or remove a TXT record.
@@ -34,16 +35,20 @@ export function mayStart({ record }: AcmeJob, running: readonly AcmeJob[]): bool
  * Plans the next job for each host. Only plans registration while the account is unregistered or in backoff
  * (`setback`).
  */
-export function planJobs(acme: Acme, certificates: Iterable<SiteCertificate>): AcmeJob[] {
+export function planJobs(
+  acme: Acme,
+  certificates: Iterable<SiteCertificate>,
+  nowMs: number,
+): AcmeJob[] {
   if (acme.accountUrl === "" || acme.setback !== null) {
-    return [{ kind: "account", host: "", atMs: timestampMs(acme.setback?.retryAt) }];
+    return [{ kind: "account", host: "", atMs: acmeRetryAtMs(acme.setback, nowMs) }];
   }
   return [...certificates]
     .filter((certificate) => certificate.wanted === "ISSUER_ACME" || certificate.acme?.record)
-    .map((certificate) => nextHostJob(acme, certificate));
+    .map((certificate) => nextHostJob(acme, certificate, nowMs));
 }
 
-function nextHostJob({ spec }: Acme, certificate: SiteCertificate): AcmeJob {
+function nextHostJob({ spec }: Acme, certificate: SiteCertificate, nowMs: number): AcmeJob {
   const directory = spec?.directory ?? "";
   const { issued, renewAt, askAt, order, setback } = progressAt(directory, certificate);
   const { id: host, wanted: desiredIssuer } = certificate;
@@ -59,7 +64,7 @@ function nextHostJob({ spec }: Acme, certificate: SiteCertificate): AcmeJob {
   const isRenewalInfoDueFirst = hasCertificate && askAt !== null && timestampMs(askAt) < orderDueMs;
   if (isRenewalInfoDueFirst) return { kind: "ask", host, atMs: timestampMs(askAt) };
 
-  const atMs = Math.max(orderDueMs, timestampMs(setback?.retryAt));
+  const atMs = Math.max(orderDueMs, acmeRetryAtMs(setback, nowMs));
   return { kind: "order", host, atMs, ...(usesDns && { record }) };
 }
 

@@ -6,9 +6,6 @@ import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { backupDueMsOf } from "./plan-backup.ts";
 import { planBackupGroup } from "./plan-group.ts";
 
-/** Caps timers, since a long one would fire at the wrong time after a system clock change. */
-const longestWaitMs = 3_600_000;
-
 /** Starts volume backups and records their results. Keyed by volume id. */
 export const backupReconciler: Reconciler = {
   name: "backups",
@@ -40,7 +37,7 @@ export const backupReconciler: Reconciler = {
     // A due but blocked backup needs no timer: the event that unblocks it triggers a reconcile.
     const dueMs = backupDueMsOf(view, volume, nowMs) ?? 0;
     if (dueMs <= nowMs) return { changes: [] };
-    return { changes: [], wakeAtMs: context.nowMs + Math.min(dueMs - nowMs, longestWaitMs) };
+    return { changes: [], wakeAtMs: context.nowMs + dueMs - nowMs };
   },
 };
 

@@ -24,9 +24,11 @@ const job = (kind: string, atMs: number, more = {}) => [{ kind, host: "a.test", 
 table(
   "the next job for a certificate",
   ([given, acme = {}]: [SiteCertificateInput, AcmeInput?]) =>
-    planJobs(acmeWith(acme), [
-      completeObject("certificate", { id: "a.test", wanted: "ISSUER_ACME", ...given }),
-    ]),
+    planJobs(
+      acmeWith(acme),
+      [completeObject("certificate", { id: "a.test", wanted: "ISSUER_ACME", ...given })],
+      0,
+    ),
   {
     "is the account at first": [[{}, { accountUrl: "" }], job("account", 0, { host: "" })],
     "is the account after its setback": [
@@ -42,6 +44,10 @@ table(
       job("order", 9_000),
     ],
     "continues an open order": [[{ acme: { ...issued, order: {} } }], job("order", 0)],
+    "does not wait for a setback of a clock that was 400 days ahead": [
+      [{ acme: { ...issued, setback: { retryAt: { seconds: 400 * 86_400 } } } }],
+      job("order", 9_000),
+    ],
     "waits after a setback": [
       [{ acme: { directory, setback: { retryAt: { seconds: 4 } } } }],
       job("order", 4_000),

@@ -35,9 +35,9 @@ table(
   ofData((tx, { id }) => backupReconciler.reconcile(tx, id, leaderContext)),
   {
     "sets no timer without a schedule": [[{}], { changes: [] }],
-    "sleeps for at most an hour before the next backup": [
+    "sleeps until the next backup": [
       [{ ...daily, backups: { triedAt } }],
-      { changes: [], wakeAtMs: nowMs + 3_600_000 },
+      { changes: [], wakeAtMs: Date.UTC(2023, 10, 15) },
     ],
   },
 );
