@@ -79,20 +79,24 @@ function allowIncoming({ firewall, chain, packet }: Refusal, sourceSubnet: strin
         : `firewall-cmd --permanent --add-rich-rule='rule family=ipv4 source address=${sourceSubnet} port port=${port} protocol=${protocol} accept' && firewall-cmd --reload`;
     case "iptables":
     case "iptables-legacy":
+    case "ip6tables":
+    case "ip6tables-legacy":
       return `${firewall} -I INPUT ${sourceSubnet === "" ? "" : `-s ${sourceSubnet} `}-p ${protocol} --dport ${port} -j ACCEPT`;
     case "nftables":
       return `nft insert rule ${chain} ${sourceSubnet === "" ? "" : `ip saddr ${sourceSubnet} `}${protocol} dport ${port} accept`;
   }
 }
 
-function allowOutgoing({ firewall, chain, packet: { from: bridge } }: Refusal): string {
+function allowOutgoing({ firewall, chain, packet: { from: bridge, family } }: Refusal): string {
   switch (firewall) {
     case "firewalld":
       return `firewall-cmd --zone=trusted --add-interface=${bridge}`;
     case "ufw":
-      return `iptables -I FORWARD -i ${bridge} -j ACCEPT`;
+      return `ip${family ?? ""}tables -I FORWARD -i ${bridge} -j ACCEPT`;
     case "iptables":
     case "iptables-legacy":
+    case "ip6tables":
+    case "ip6tables-legacy":
       return `${firewall} -I FORWARD -i ${bridge} -j ACCEPT`;
     case "nftables":
       return `nft insert rule ${chain} iifname ${bridge} accept`;

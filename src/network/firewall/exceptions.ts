@@ -2,7 +2,7 @@
 const skepChainPrefix = "SKEP-";
 /** Chains of ufw and firewalld that refuse every packet they do not accept, so that nothing after them is reached. */
 const finalChains =
-  /^(ufw-(after-logging|reject)-forward|filter_FORWARD_(ZONES|IN_ZONES|POLICIES))$/;
+  /^(ufw6?-(after-logging|reject)-forward|filter_FORWARD_(ZONES|IN_ZONES|POLICIES))$/;
 
 /** A rule that Skep adds to another firewall, matching on input and output link. Link names may end in "*". */
 export interface Exception {

@@ -65,7 +65,7 @@ function packetValueOf(left: NftMatch["left"], packet: Packet): string | number 
   const { meta, ct, payload } = left;
   if (payload !== undefined) {
     const { protocol = "", field } = payload;
-    if (protocol === "ip") return undefined; // `Packet` has no addresses.
+    if (protocol === (packet.family === 6 ? "ip6" : "ip")) return undefined; // `Packet` has no addresses.
     // "th" is the transport header of any protocol.
     if (protocol !== packet.protocol && protocol !== "th") return null;
     return field === "dport" ? packet.port : undefined;
@@ -83,7 +83,7 @@ function packetValueOf(left: NftMatch["left"], packet: Packet): string | number 
     case "l4proto":
       return packet.protocol;
     case "nfproto":
-      return "ipv4";
+      return `ipv${packet.family ?? 4}`;
     default:
       return undefined;
   }

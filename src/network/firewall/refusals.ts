@@ -8,10 +8,13 @@ import { alwaysRefuses, type Chains, type FirewallRule, type Packet } from "./ve
 /** A packet that a firewall of this host refuses from every sender. */
 export interface Refusal {
   readonly packet: Packet;
-  readonly firewall: "ufw" | "firewalld" | "iptables" | "iptables-legacy" | "nftables";
+  readonly firewall: "ufw" | "firewalld" | `${IpTables}tables${"" | "-legacy"}` | "nftables";
   /** Family, table and chain, such as "inet filter input", or the chain's name for iptables. */
   readonly chain: string;
 }
+
+/** The family of the tables that see a packet, besides "inet". */
+type IpTables = "ip" | "ip6";
 
 interface BaseChain {
   readonly firewall: Refusal["firewall"];
@@ -25,10 +28,16 @@ interface BaseChain {
  * senders count as accepted.
  */
 export async function findRefusals(packets: readonly Packet[]): Promise<readonly Refusal[]> {
+  const ipv4 = packets.filter(({ family }) => family !== 6);
+  const ipv6 = packets.filter(({ family }) => family === 6);
+  return [...(await refusalsIn("ip", ipv4)), ...(await refusalsIn("ip6", ipv6))];
+}
+
+async function refusalsIn(ip: IpTables, packets: readonly Packet[]): Promise<readonly Refusal[]> {
   if (packets.length === 0) return [];
   const baseChains = [
-    ...(await nftBaseChains()),
-    ...(usesLegacyRules() ? await iptablesBaseChains("iptables-legacy") : []),
+    ...(await nftBaseChains(ip)),
+    ...(usesLegacyRules(ip) ? await iptablesBaseChains(ip, "legacy") : []),
   ];
   return packets.flatMap((packet) => {
     const hook = packet.to === undefined ? "input" : "forward";
@@ -39,15 +48,15 @@ export async function findRefusals(packets: readonly Packet[]): Promise<readonly
   });
 }
 
-async function nftBaseChains(): Promise<BaseChain[]> {
+async function nftBaseChains(ip: IpTables): Promise<BaseChain[]> {
   const { stdout } = await runIn(undefined, "nft", ["-j", "list", "chains"]);
   const bases = (["input", "forward"] as const).flatMap((hook) =>
-    foreignChains(stdout, hook).map((chain) => ({ ...chain, hook })),
+    foreignChains(stdout, hook, [ip]).map((chain) => ({ ...chain, hook })),
   );
   const baseChains: BaseChain[] = [];
   for (const tableKey of new Set(bases.map(({ family, table }) => `${family} ${table}`))) {
     // nft cannot list all conditions of rules that were made by iptables, so iptables lists them.
-    const iptablesChains = tableKey === "ip filter" ? await iptablesBaseChains("iptables-nft") : [];
+    const iptablesChains = tableKey === `${ip} filter` ? await iptablesBaseChains(ip, "nft") : [];
     baseChains.push(...iptablesChains);
     if (iptablesChains.length > 0) continue;
     const listing = await tryIn(undefined, "nft", ["-j", "list", "table", ...tableKey.split(" ")]);
@@ -77,14 +86,14 @@ function nftChains(listing: string): Chains {
   return chains;
 }
 
-async function iptablesBaseChains(
-  program: "iptables-nft" | "iptables-legacy",
-): Promise<BaseChain[]> {
+async function iptablesBaseChains(ip: IpTables, backend: "nft" | "legacy"): Promise<BaseChain[]> {
+  const program = `${ip}tables-${backend}`;
   const listing = await tryIn(undefined, program, ["-w", "-S"]).catch(() => undefined);
   if (listing?.exitCode !== 0) return [];
   const { chains, policies } = readIptables(listing.stdout);
-  const isUfw = listing.stdout.includes("-A INPUT -j ufw-before-input");
-  const iptablesName = program === "iptables-nft" ? "iptables" : program;
+  const isUfw = /-A INPUT -j ufw6?-before-input/.test(listing.stdout);
+  const iptablesName =
+    backend === "nft" ? (`${ip}tables` as const) : (`${ip}tables-legacy` as const);
   return (["input", "forward"] as const).map((hook) => {
     const chain = hook.toUpperCase();
     return {

@@ -1,5 +1,7 @@
 /** The first packet of a new connection. */
 export interface Packet {
+  /** IPv4 if absent. */
+  readonly family?: 6;
   readonly protocol: "tcp" | "udp";
   /** Destination port. */
   readonly port: number;
