@@ -9,6 +9,8 @@ import { ImageStore } from "../image/image-store.ts";
 import { splitBip } from "../local-networks/bridge-defaults.ts";
 import { LocalNetworks } from "../local-networks/local-networks.ts";
 import { HostFirewall } from "../network/firewall/host-firewall.ts";
+import { OutboundIpv6 } from "../network/ipv6-only/outbound-ipv6.ts";
+import { hostNames } from "../network/names.ts";
 import { Overlay } from "../overlay/overlay.ts";
 import type { ProxyHost } from "../platform/worker/proxy/proxy-deps.ts";
 import { clearVolumeCommands } from "../platform/worker/volumes/commands/copy-reconciler.ts";
@@ -37,6 +39,7 @@ export interface HostParts {
   readonly images: ImageStore;
   readonly runtime: ContainerRuntime;
   readonly firewall: HostFirewall;
+  readonly outbound: OutboundIpv6;
   readonly overlay: Overlay;
   readonly localNetworks: NodeNetworks;
   readonly dns: ResolverClient;
@@ -75,6 +78,8 @@ export async function openHostParts(
   // A router is a network namespace used by a container with NET_ADMIN. It may send from any source address.
   const routers = new RouterNamespaces(join(config.execRoot, "routers"));
   const isRouter = (path: string) => routers.has(path);
+  const syncSourceGuards = (): Promise<unknown> =>
+    Promise.all([overlay.syncSourceGuards(), local?.syncSourceGuards()]);
   const disk = new DiskHealth({ clock, log: log.child({ module: "pressure" }) });
   const runtime: ContainerRuntime = await ContainerRuntime.open({
     dataRoot: state.containers,
@@ -83,9 +88,7 @@ export async function openHostParts(
     usernsRemap: config.usernsRemap,
     cdiFolders: config.cdiFolders,
     async beforeRun(spec) {
-      if (await routers.add(spec, runtime)) {
-        await Promise.all([overlay.syncSourceGuards(), local?.syncSourceGuards()]);
-      }
+      if (await routers.add(spec, runtime)) await syncSourceGuards();
     },
     disk,
     logDefaults: config.logDefaults,
@@ -105,9 +108,23 @@ export async function openHostParts(
   let local: LocalNetworks | undefined;
   // A no-op until all parts have loaded their state. An earlier repair would remove rules that are still in use.
   let repairNetworks = async (): Promise<unknown> => undefined;
+  const bridges = () => local?.networks.all().map(({ bridge }) => bridge) ?? [];
+  const outbound: OutboundIpv6 = new OutboundIpv6({
+    table: hostNames(instance).outboundTable,
+    links: () => [...overlay.outboundLinks(), ...(local?.outboundLinks() ?? [])],
+    namespaces: () => [...overlay.sandboxes().map(({ path }) => path), ...(local?.paths() ?? [])],
+    bridges,
+    isRouter,
+    syncSourceGuards,
+    forwardIpv6: () => firewall.check(),
+    clock,
+    log: log.child({ module: "outbound-ipv6" }),
+  });
+  await outbound.detect();
   const firewall = new HostFirewall({
     instance,
-    bridges: () => local?.networks.all().map(({ bridge }) => bridge) ?? [],
+    bridges,
+    isIpv6Only: () => outbound.isIpv6Only,
     clusterTraffic: () => clusterTraffic(swarm.member),
     dataPath: () => dataPathOf(swarm),
     onTablesDeleted: () => repairNetworks(),
@@ -131,6 +148,7 @@ export async function openHostParts(
     closeVxlanPort: () => firewall.isolation.sync(),
     isRouter,
     forwardIpv6: () => firewall.check(),
+    outbound,
     bridgeSubnetFile: join(state.networks, "egress-subnet"),
     isPortHeld: (...port) => local?.sandboxes.hasPort(...port) ?? false,
     clock,
@@ -156,6 +174,7 @@ export async function openHostParts(
     bip,
     userlandProxy: config.userlandProxy,
     forwardIpv6: () => firewall.check(),
+    outbound,
     avoided: () => [overlay.bridgeSubnet, ...swarmSubnets(swarmAddresses(swarm.member))],
     isRouter,
     egressAddressOf: (task) => overlay.sandboxes().find(({ id }) => id === task)?.bridgeAddress,
@@ -165,7 +184,8 @@ export async function openHostParts(
     log: networkLog,
   });
   await local.start();
-  repairNetworks = () => Promise.all([overlay.repair(), local?.repair()]);
+  await outbound.start();
+  repairNetworks = () => Promise.all([overlay.repair(), local?.repair(), outbound.repair()]);
   const localNetworks = new NodeNetworks({
     local,
     overlay,
@@ -224,6 +244,7 @@ export async function openHostParts(
     images,
     runtime,
     firewall,
+    outbound,
     overlay,
     localNetworks,
     dns,
@@ -248,6 +269,7 @@ export async function openHostParts(
       pressure.stop();
       await reserve.stop();
       await dns.stop();
+      await outbound.stop();
       await local?.stop();
       await overlay.stop();
       await firewall.stop();

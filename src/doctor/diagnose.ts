@@ -4,6 +4,7 @@ import { workerImagePort } from "../model/defaults.ts";
 import { encryptionRemedy } from "../model/networks/unencrypted-traffic.ts";
 import type { NeighbourTable } from "../network/kernel/neighbour-limits.ts";
 import type { HostProblemData, HostReportData } from "../rest/backend/host-report.ts";
+import { type Ipv6OnlyHost, ipv6OnlyNote, ipv6OnlyProblems } from "./ipv6-only.ts";
 import { neighbourProblems } from "./neighbour-problems.ts";
 import { hostPrograms } from "./programs.ts";
 
@@ -27,6 +28,8 @@ export interface HostState {
   readonly programs: readonly ProgramInfo[];
   /** net.ipv4.ip_forward */
   readonly isForwarding: boolean;
+  /** Absent on a host that is not IPv6-only. */
+  readonly ipv6Only?: Ipv6OnlyHost | undefined;
   readonly neighbourTables?: readonly NeighbourTable[];
   /** Traffic that Skep needs but the host's firewall blocks. */
   readonly firewallProblems: readonly Problem[];
@@ -122,7 +125,10 @@ const checks: Readonly<Record<string, (host: HostState) => readonly Problem[]>> 
         ]),
   ],
   routes: ({ proxyProblems = [] }) => proxyProblems,
-  addresses: ({ addressProblems = [] }) => addressProblems,
+  addresses: ({ addressProblems = [], ipv6Only }) => [
+    ...addressProblems,
+    ...ipv6OnlyProblems(ipv6Only),
+  ],
   ports: ({ heldPorts, imagePort = 0 }) => [
     ...imagePortProblems(imagePort),
     ...heldPorts.map((port) => ({
@@ -183,10 +189,13 @@ export function diagnose(host: HostState): HostReportData {
     problems: Object.entries(checks).flatMap(([check, examine]) =>
       examine(host).map((problem) => ({ check, ...problem })),
     ),
-    notes: host.programs
-      .filter(isOptional)
-      .flatMap(programProblem)
-      .map((note) => ({ check: "programs", ...note })),
+    notes: [
+      ...host.programs
+        .filter(isOptional)
+        .flatMap(programProblem)
+        .map((note) => ({ check: "programs", ...note })),
+      ...(host.ipv6Only ? [{ check: "addresses", ...ipv6OnlyNote }] : []),
+    ],
   };
 }
 

@@ -8,6 +8,7 @@ import { diskFaultIn } from "../model/pressure.ts";
 import type { HostProblem } from "../network/firewall/describe-refusal.ts";
 import { readForwarding } from "../network/firewall/forwarding.ts";
 import type { HostFirewall } from "../network/firewall/host-firewall.ts";
+import type { OutboundIpv6 } from "../network/ipv6-only/outbound-ipv6.ts";
 import { listJson } from "../network/kernel/commands.ts";
 import { readNeighbourTables } from "../network/kernel/neighbour-limits.ts";
 import { bindFailure } from "../network/ports/port-check.ts";
@@ -23,6 +24,7 @@ import { examinePrograms } from "./program-info.ts";
 export interface ExamineHostDeps {
   readonly host: {
     firewall: HostFirewall;
+    outbound: OutboundIpv6;
     overlay: Overlay;
     pressure: PressureWatch;
     runtime: ContainerRuntime;
@@ -50,6 +52,7 @@ const defaultPorts = [
 export async function examineHost(deps: ExamineHostDeps): Promise<HostReportData> {
   const { host, dataRoot, execRoot, certificateFile, swarm, clock, random, ...known } = deps;
   const name = `doctor-${newId(random)}`;
+  await host.outbound.repair();
   await host.firewall.check();
   const shortages = await host.pressure.check();
   return diagnose({
@@ -63,6 +66,7 @@ export async function examineHost(deps: ExamineHostDeps): Promise<HostReportData
         }),
     programs: await examinePrograms(),
     isForwarding: readForwarding() !== "off",
+    ipv6Only: host.outbound.isIpv6Only ? { fault: host.outbound.fault } : undefined,
     neighbourTables: await readNeighbourTables().catch(() => []),
     firewallProblems: host.firewall.problems(),
     tunnelProblem: host.overlay.tunnel.problem,

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { CoalescedRun } from "../base/async/coalesced-run.ts";
 import { KeyedMutex } from "../base/async/keyed-mutex.ts";
 import { parseSubnet } from "../base/ip.ts";
+import type { OutboundOptions } from "../network/ipv6-only/outbound-ipv6.ts";
 import { type RouterOptions, SourceGuard } from "../network/isolation/source-guard.ts";
 import { ipBatch, setSysctls, tryIn } from "../network/kernel/commands.ts";
 import { addGatewayAddress } from "../network/kernel/ipv6-links.ts";
@@ -35,11 +36,12 @@ import {
   type LocalSandbox,
   subnetsOf,
 } from "./local-state.ts";
+import { outboundLinkOf } from "./outbound-link.ts";
 import { planOwnParent } from "./parent-links.ts";
 import { planBridge, planEndpoint, planReconfiguration } from "./plan-local-links.ts";
 
 /** Inputs for a sandbox's anti-spoofing rules, besides its endpoints. */
-export interface LocalSourceOptions extends RouterOptions {
+export interface LocalSourceOptions extends RouterOptions, OutboundOptions {
   /** A task's address on the swarm's egress bridge. */
   readonly egressAddressOf?: (containerId: string) => string | undefined;
 }
@@ -83,12 +85,13 @@ export class LocalKernel {
     this.#relays = new PortRelays(options);
     this.#hairpins = new HairpinPorts(options.names.localTable, options.log);
     this.#table = new RuleTable(undefined, options.names.localTable);
-    const { names, sandboxes, egressAddressOf, isRouter, log } = options;
+    const { names, sandboxes, egressAddressOf, isRouter, outbound, log } = options;
     const bridgePorts = () =>
       sandboxes().flatMap((sandbox) => {
         // Only tasks, which bring their own namespace, have an address on the egress bridge.
         const egressAddress = sandbox.taskNamespace && egressAddressOf?.(sandbox.containerId);
-        return localPorts(sandbox, egressAddress ?? "", isRouter?.(this.#pathOf(sandbox)) === true);
+        const isExempt = isRouter?.(this.#pathOf(sandbox)) === true;
+        return localPorts(sandbox, egressAddress ?? "", isExempt, outbound?.isIpv6Only);
       });
     this.sources = new SourceGuard({
       namespace: undefined,
@@ -182,6 +185,7 @@ export class LocalKernel {
   /** Updates the default route and the rules after an endpoint was removed: another network may be the gateway now. */
   async afterDisconnect(sandbox: LocalSandbox): Promise<void> {
     await setDefaultRoutes(this.#pathOf(sandbox), sandbox, this.#networks());
+    await this.#connectOutbound(sandbox);
     await this.#rules.request();
   }
 
@@ -290,8 +294,14 @@ export class LocalKernel {
     this.#bridges.add(network.bridge);
   }
 
-  #link(sandbox: LocalSandbox, endpoints: readonly LocalEndpoint[]): Promise<void> {
-    return addLinks(this.#pathOf(sandbox), sandbox, endpoints, this.#networks());
+  async #link(sandbox: LocalSandbox, endpoints: readonly LocalEndpoint[]): Promise<void> {
+    await addLinks(this.#pathOf(sandbox), sandbox, endpoints, this.#networks());
+    await this.#connectOutbound(sandbox);
+  }
+
+  async #connectOutbound(sandbox: LocalSandbox): Promise<void> {
+    const link = outboundLinkOf(this.#pathOf(sandbox), sandbox, this.#networks());
+    if (link !== undefined) await this.#options.outbound?.connect(link);
   }
 
   #pathOf({ containerId, taskNamespace }: LocalSandbox): string {

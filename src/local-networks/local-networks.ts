@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import type { Random } from "../base/random.ts";
+import type { OutboundLink } from "../network/ipv6-only/plan-outbound.ts";
 import { hostNames } from "../network/names.ts";
 import type { Ipv6Options } from "../network/ports/ipv6-options.ts";
 import { RepairTimer } from "../network/repair-timer.ts";
@@ -8,6 +9,7 @@ import { LocalKernel, type LocalSourceOptions } from "./local-kernel.ts";
 import { defaultNetworkName } from "./local-state.ts";
 import { LocalStore } from "./local-store.ts";
 import { NetworkRegistry } from "./network-registry.ts";
+import { outboundLinkOf } from "./outbound-link.ts";
 import { SandboxRegistry } from "./sandbox-registry.ts";
 import type { AddressPool } from "./subnet-pool.ts";
 import { TaskLinks } from "./task-links.ts";
@@ -99,6 +101,20 @@ export class LocalNetworks {
   /** The path of the sandbox's network namespace. */
   path(containerId: string): string {
     return this.#kernel.path(containerId);
+  }
+
+  /** The paths of the standalone containers' network namespaces. */
+  paths(): readonly string[] {
+    const standalone = this.sandboxes.all().filter(({ taskNamespace }) => !taskNamespace);
+    return standalone.map(({ containerId }) => this.path(containerId));
+  }
+
+  /** The links by which standalone containers reach the outside. */
+  outboundLinks(): readonly OutboundLink[] {
+    const { byId } = this.networks;
+    return this.sandboxes
+      .all()
+      .flatMap((sandbox) => outboundLinkOf(this.path(sandbox.containerId), sandbox, byId) ?? []);
   }
 
   /** Syncs the anti-spoofing rules. Call this after `isRouter` has changed. */

@@ -1,3 +1,4 @@
+import { outboundAddress } from "../network/ipv6-only/plan-outbound.ts";
 import { type BridgePort, linkLocalOf } from "../network/isolation/source-rules.ts";
 import type { LocalSandbox } from "./local-state.ts";
 
@@ -10,11 +11,13 @@ export function localPorts(
   { endpoints }: Pick<LocalSandbox, "endpoints">,
   egressAddress: string,
   isRouter: boolean,
+  isIpv6Only = false,
 ): BridgePort[] {
   // Macvlan and ipvlan endpoints have no bridge port.
   const bridged = endpoints.filter(({ port }) => port !== "");
   const assigned = [
     ...bridged.flatMap(({ address, address6 = "" }) => [address, address6]),
+    ...(isIpv6Only ? bridged.map(({ address }) => outboundAddress(address)) : []),
     egressAddress,
   ].filter((ip) => ip !== "");
   return bridged.map(({ port, mac, options }) => ({

@@ -27,7 +27,7 @@ export function readResolvConf(text: string): HostResolver {
 
 /**
  * Whether the sandbox needs the resolver at 127.0.0.11. It does on a network with container names, and if the
- * host's name servers listen on the host's loopback addresses, which containers cannot reach.
+ * host's name servers have loopback or link-local addresses, which containers cannot reach.
  */
 export function needsResolver(
   hasNames: boolean,
@@ -35,7 +35,7 @@ export function needsResolver(
   host: HostResolver,
 ): boolean {
   if (hasNames) return true;
-  return dns.length === 0 && (host.servers.length === 0 || host.servers.some(isLoopback));
+  return dns.length === 0 && (host.servers.every(isLinkLocal) || host.servers.some(isLoopback));
 }
 
 /** The container's resolv.conf. `usesEmbeddedResolver` is the result of `needsResolver`. */
@@ -88,6 +88,10 @@ export function hostsText(
 
 function isLoopback(server: string): boolean {
   return server.startsWith("127.") || server === "::1";
+}
+
+function isLinkLocal(server: string): boolean {
+  return /^fe[89ab].:/i.test(server);
 }
 
 function lines(rows: readonly string[]): string {

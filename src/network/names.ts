@@ -46,6 +46,8 @@ export function hostNames(instance: string) {
     localPortPrefix: `${prefix}v`,
     /** The nftables table of local networks. It is separate because they remain when the node leaves the swarm. */
     localTable: `skep_${tag}_local`,
+    /** The nftables table for the containers' outbound addresses on an IPv6-only host. */
+    outboundTable: `skep_${tag}_outbound`,
     /** The nftables table that exempts VXLAN from connection tracking. */
     vxlanTable: `skep_${tag}_vxlan`,
     /** The nftables tables that keep containers away from the nodes' VXLAN port. */

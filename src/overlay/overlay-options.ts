@@ -1,9 +1,14 @@
+import type { OutboundOptions } from "../network/ipv6-only/outbound-ipv6.ts";
 import type { RouterOptions } from "../network/isolation/source-guard.ts";
 import type { Ipv6Options } from "../network/ports/ipv6-options.ts";
 import type { PortProtocol } from "../network/ports/port-protocol.ts";
 import type { FastPathOptions } from "./fast-path/loaded-programs.ts";
 
-export interface OverlayOptions extends Ipv6Options, FastPathOptions, RouterOptions {
+export interface OverlayOptions
+  extends Ipv6Options,
+    FastPathOptions,
+    RouterOptions,
+    OutboundOptions {
   /** Folder for state that is lost at a reboot: namespaces and the records of sandboxes. */
   readonly execRoot: string;
   /** Unique per daemon on this machine; its first six letters and digits are part of the names of links. */

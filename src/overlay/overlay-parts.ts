@@ -72,7 +72,7 @@ export function createParts(options: OverlayOptions, hooks: OverlayHooks): Overl
   const egressSources = new SourceGuard({
     namespace: undefined,
     table: names.egressSourcesTable,
-    ports: () => egressPorts(names, taskSenders()),
+    ports: () => egressPorts(names, taskSenders(), options.outbound?.isIpv6Only),
     log,
   });
   const namespace = join(execRoot, "tunnel");
@@ -96,6 +96,7 @@ export function createParts(options: OverlayOptions, hooks: OverlayHooks): Overl
     outwardMtu: () => bridge.outwardMtu,
     networks,
     egressSources,
+    outbound: options.outbound,
     virtualIps: hooks.virtualIps,
     segmentRules,
     forwarders: hooks.forwarders,

@@ -2,6 +2,7 @@ import { mkdirSync, readdirSync } from "node:fs";
 import { portsOverlap } from "../api/syntax/port-addresses/port-uses.ts";
 import { throwCombined } from "../base/async/for-each-limited.ts";
 import { defined } from "../base/defined.ts";
+import type { OutboundLink } from "../network/ipv6-only/plan-outbound.ts";
 import type { Listener } from "../network/ports/listeners.ts";
 import type { PortProtocol } from "../network/ports/port-protocol.ts";
 import { RepairTimer } from "../network/repair-timer.ts";
@@ -214,6 +215,11 @@ export class Overlay {
       path,
       bridgeAddress: record.bridgeAddress,
     }));
+  }
+
+  /** The links by which tasks reach the outside. */
+  outboundLinks(): readonly OutboundLink[] {
+    return this.#parts.sandboxes.outboundLinks();
   }
 
   /** The container's current host-mode ports, in the order requested. */

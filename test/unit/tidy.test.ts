@@ -133,7 +133,13 @@ const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
       "variables",
     ].map((part) => [part]),
   ],
-  network: [["names.ts"], ["kernel"], ["isolation"], ["firewall", "ports"]],
+  network: [
+    ["names.ts", "repair-timer.ts"],
+    ["kernel"],
+    ["isolation"],
+    ["firewall", "ports"],
+    ["ipv6-only"],
+  ],
   overlay: [
     ["state"],
     ["fast-path", "probes", "tunnel"],

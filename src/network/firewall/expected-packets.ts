@@ -1,3 +1,4 @@
+import { familyOf, type IpFamily } from "../../base/cidr.ts";
 import { formatSubnet, isLoopback, parseSubnet } from "../../base/ip.ts";
 import type { AddressedLink } from "../kernel/link-info.ts";
 import type { Packet } from "./verdicts.ts";
@@ -24,6 +25,8 @@ export interface ExpectedInput {
   readonly links: readonly AddressedLink[];
   /** Name of the link by which packets leave the host; "" without one. */
   readonly outgoing: string;
+  /** The address family of traffic with the outside; IPv4 if absent. */
+  readonly family?: IpFamily;
   /** Name of the containers' egress bridge. */
   readonly bridge: string;
   readonly traffic: ClusterTraffic;
@@ -31,7 +34,7 @@ export interface ExpectedInput {
 
 /** The first packets of connections that the host's firewall must accept for Skep to work. */
 export function expectedPackets(input: ExpectedInput): readonly Packet[] {
-  const { links, outgoing, bridge, traffic } = input;
+  const { links, outgoing, family = 4, bridge, traffic } = input;
   const { address, managerPort, imagePort = 0, vxlanPort, wireguardPort = 0 } = traffic;
   // A node behind NAT does not have this address; its traffic arrives by the default route's link.
   const from = linkOf(links, address)?.ifname ?? outgoing;
@@ -42,17 +45,20 @@ export function expectedPackets(input: ExpectedInput): readonly Packet[] {
     { protocol: "udp", port: wireguardPort, from },
     { protocol: "tcp", port: imagePort, from, carriesImages: true },
   ];
-  const packets = isAlone ? [] : clusterPackets.filter(({ port }) => port !== 0);
+  const used = isAlone ? [] : clusterPackets.filter(({ port }) => port !== 0);
+  const packets = inFamily(familyOf(address), used);
   if (outgoing === "") return packets;
-  for (const port of traffic.sitePorts ?? [])
-    packets.push({ protocol: "tcp", port, from: outgoing, carriesSites: true });
+  const sitePackets = (traffic.sitePorts ?? []).map(
+    (port): Packet => ({ protocol: "tcp", port, from: outgoing, carriesSites: true }),
+  );
   // An HTTPS connection serves as a sample of the containers' outbound traffic.
   const outboundSample: Packet = { protocol: "tcp", port: 443, from: bridge, to: outgoing };
-  return [...packets, outboundSample];
+  return [...packets, ...inFamily(family, [...sitePackets, outboundSample])];
 }
 
-/** A route in the output of `ip -j route show`, which lists the default route first. */
+/** A route in the output of `ip -j route show`. */
 export interface HostRoute {
+  readonly dst?: string;
   readonly dev?: string;
 }
 
@@ -61,7 +67,10 @@ export interface HostRoute {
  * Links in `internal` lead to containers only.
  */
 export function outgoingLink(routes: readonly HostRoute[], internal: readonly string[]): string {
-  return routes.find(({ dev }) => dev !== undefined && !internal.includes(dev))?.dev ?? "";
+  const outward = routes.filter(
+    ({ dev }) => dev !== undefined && !["lo", ...internal].includes(dev),
+  );
+  return (outward.find(({ dst }) => dst === "default") ?? outward[0])?.dev ?? "";
 }
 
 /** The subnet (CIDR) of a host's address; "" for IPv6, and for a /32, as many clouds assign them. */
@@ -71,6 +80,10 @@ export function localSubnetOf(links: readonly AddressedLink[], address: string):
   return prefix >= 32 || address.includes(":")
     ? ""
     : formatSubnet(parseSubnet(`${address}/${prefix}`));
+}
+
+function inFamily(family: IpFamily, packets: readonly Packet[]): readonly Packet[] {
+  return family === 6 ? packets.map((packet) => ({ ...packet, family })) : packets;
 }
 
 function linkOf(links: readonly AddressedLink[], address: string): AddressedLink | undefined {

@@ -1,6 +1,7 @@
 import { backoffMs } from "../../base/async/backoff.ts";
 import { CoalescedRun } from "../../base/async/coalesced-run.ts";
 import { pollDelayMs } from "../../base/async/poll-delay.ts";
+import type { IpFamily } from "../../base/cidr.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import { NftablesEvents } from "../../base/kernel/nftables-events.ts";
 import type { Logger } from "../../base/log.ts";
@@ -32,6 +33,8 @@ export interface HostFirewallOptions {
   readonly instance: string;
   /** Names of the bridges of local networks, which users may choose. Read every second. */
   readonly bridges: () => readonly string[];
+  /** Whether containers and visitors use IPv6 for lack of IPv4; read every second. */
+  readonly isIpv6Only?: () => boolean;
   /** The address and ports that other nodes use; read every second. */
   readonly clusterTraffic: () => ClusterTraffic;
   /** The swarm's VXLAN settings; read every second. Absent if the node is not in a swarm. */
@@ -161,13 +164,17 @@ export class HostFirewall {
   async #findProblems(links: readonly AddressedLink[], patterns: readonly string[]): Promise<void> {
     const { clusterTraffic, log } = this.#options;
     const traffic = clusterTraffic();
-    const routes = await listJson<HostRoute>(undefined, "ip", ["route", "show"]);
+    const family = this.#outwardFamily();
+    const routes = await listJson<HostRoute>(undefined, "ip", [`-${family}`, "route", "show"]);
     const { bridge, linkPrefix } = this.#names;
     const ownLinks = links
       .map(({ ifname }) => ifname)
       .filter((name) => name.startsWith(linkPrefix));
     const outgoing = outgoingLink(routes, [...containerBridges(links), ...ownLinks]);
-    const packets = expectedPackets({ links, outgoing, bridge, traffic });
+    const packets = expectedPackets({ links, outgoing, family, bridge, traffic }).filter(
+      // The exceptions for IPv6 are added only when the first container needs them.
+      (packet) => packet.to === undefined || packet.family !== 6 || this.#ipv6.isInUse,
+    );
     const localSubnet = localSubnetOf(links, traffic.address);
     const before = this.#problems.map(({ problem }) => problem);
     let refusals = await findRefusals(packets);
@@ -204,9 +211,9 @@ export class HostFirewall {
 
   async #handleEvents(events: NftablesEvents): Promise<void> {
     const { changed, deleted, incomplete: hasMissedEvents } = events.take();
-    const { table, localTable, isolationTable } = this.#names;
+    const { table, localTable, outboundTable, isolationTable } = this.#names;
     await this.isolation.sync(deleted.has(isolationTable));
-    if (hasMissedEvents || deleted.has(table) || deleted.has(localTable)) {
+    if (hasMissedEvents || [table, localTable, outboundTable].some((name) => deleted.has(name))) {
       await this.#options.onTablesDeleted();
     }
     const hasForeignTableChanged = [...changed].some((name) => !name.startsWith(hostTablePrefix));
@@ -227,13 +234,18 @@ export class HostFirewall {
     return sinceCheckMs >= legacyCheckMs && this.#families().some(usesLegacyRules);
   }
 
+  #outwardFamily(): IpFamily {
+    return this.#options.isIpv6Only?.() ? 6 : 4;
+  }
+
   #families(): readonly TableFamily[] {
     return this.#ipv6.isInUse ? ["ip", "ip6"] : ["ip"];
   }
 
   #currentFingerprint(): string {
     const traffic = Object.values(this.#options.clusterTraffic());
-    return [readForwarding(), this.#ipv6.setting(), ...traffic, ...this.#namedBridges()].join();
+    const settings = [readForwarding(), this.#ipv6.setting(), this.#outwardFamily()];
+    return [...settings, ...traffic, ...this.#namedBridges()].join();
   }
 
   /** Bridges of this daemon whose names do not begin with its prefix. */

@@ -6,7 +6,7 @@ import { ipBatch, type Namespace, setSysctls } from "./commands.ts";
 import type { AddressedLink } from "./link-info.ts";
 
 /** The link-local address of each bridge that routes IPv6 for containers. The firewall recognises them by it. */
-const routerAddress = "fe80::1";
+export const routerAddress = "fe80::1";
 
 /** False if the kernel was built without IPv6, or booted with ipv6.disable=1. */
 export function kernelHasIpv6(): boolean {
@@ -58,12 +58,12 @@ export function allowIpv6Neighbours(namespace: Namespace, link: string): void {
   });
 }
 
-/** Makes a bridge of the host the IPv6 gateway of its containers. `address` is in CIDR notation. Idempotent. */
-export async function addGatewayAddress(bridge: string, address: string): Promise<void> {
+/** Makes a bridge of the host the IPv6 gateway of its containers. `addresses` are in CIDR notation. Idempotent. */
+export async function addGatewayAddress(bridge: string, ...addresses: string[]): Promise<void> {
   enableIpv6(undefined, bridge);
   await ipBatch(
     undefined,
-    [`${routerAddress}/64`, address].map((cidr) => `addr replace ${cidr} dev ${bridge} nodad`),
+    [`${routerAddress}/64`, ...addresses].map((cidr) => `addr replace ${cidr} dev ${bridge} nodad`),
   );
 }
 

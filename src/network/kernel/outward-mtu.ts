@@ -4,7 +4,7 @@ import { listJson } from "./commands.ts";
 /** The MTU of Ethernet. */
 export const ethernetMtu = 1500;
 /** Addresses for documentation (RFC 5737 and 3849), which only a default route leads to. Nothing is sent there. */
-const documentationAddresses = ["203.0.113.1", "2001:db8:ffff::1"];
+export const documentationAddresses = ["203.0.113.1", "2001:db8:ffff::1"];
 
 interface Route {
   readonly dev: string;

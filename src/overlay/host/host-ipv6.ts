@@ -1,5 +1,5 @@
 import { familyOf } from "../../base/cidr.ts";
-import { addGatewayAddress, canCarryIpv6, isIpv6Gateway } from "../../network/kernel/ipv6-links.ts";
+import { addGatewayAddress, canCarryIpv6 } from "../../network/kernel/ipv6-links.ts";
 import type { AddressedLink } from "../../network/kernel/link-info.ts";
 import { RuleTable } from "../../network/kernel/rule-table.ts";
 import type { HostNames } from "../../network/names.ts";
@@ -38,9 +38,9 @@ export class HostIpv6 {
 
   /** Learns from the host's links whether a previous daemon has left IPv6 rules. */
   adopt(links: readonly AddressedLink[]): void {
-    this.#isGateway = links.some(
-      (link) => link.ifname === this.#options.names.bridge && isIpv6Gateway(link),
-    );
+    const { names } = this.#options;
+    const addresses = links.find(({ ifname }) => ifname === names.bridge)?.addr_info ?? [];
+    this.#isGateway = addresses.some(({ local }) => local === egressGateway6(names));
   }
 
   /**

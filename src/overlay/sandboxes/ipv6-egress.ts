@@ -1,3 +1,4 @@
+import type { OutboundLink } from "../../network/ipv6-only/plan-outbound.ts";
 import { ipBatch } from "../../network/kernel/commands.ts";
 import { enableIpv6 } from "../../network/kernel/ipv6-links.ts";
 import type { HostNames } from "../../network/names.ts";
@@ -18,4 +19,14 @@ export async function addIpv6Egress(
     `addr add ${address}/64 dev ${link} nodad`,
     `route add ::/0 via ${egressGateway6(names)} dev ${link}`,
   ]);
+}
+
+/** The link by which a task reaches the outside; undefined if all of its networks are internal. */
+export function outboundLinkOf(
+  namespacePath: string,
+  { external, attachments, bridgeAddress }: SandboxRecord,
+  { bridge }: HostNames,
+): OutboundLink | undefined {
+  if (!external) return undefined;
+  return { namespacePath, link: `eth${attachments.length}`, bridge, address: bridgeAddress };
 }

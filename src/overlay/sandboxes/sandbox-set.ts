@@ -9,6 +9,8 @@ import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import { checkNoAddressClash } from "../../network/address-clash.ts";
+import type { OutboundOptions } from "../../network/ipv6-only/outbound-ipv6.ts";
+import type { OutboundLink } from "../../network/ipv6-only/plan-outbound.ts";
 import type { SourceGuard } from "../../network/isolation/source-guard.ts";
 import { ipBatch, tryIn } from "../../network/kernel/commands.ts";
 import {
@@ -35,14 +37,14 @@ import type {
 import { planBalancer, type VirtualIps } from "./balancer-rules.ts";
 import { planForwardingRules } from "./forwarding-rules.ts";
 import { type IngressPorts, planIngressIsolation } from "./ingress-isolation.ts";
-import { addIpv6Egress } from "./ipv6-egress.ts";
+import { addIpv6Egress, outboundLinkOf } from "./ipv6-egress.ts";
 import { addOverlayExtras } from "./overlay-extras.ts";
 import { Sandbox } from "./sandbox.ts";
 import { planSandboxLinks } from "./sandbox-links.ts";
 import { SandboxStore } from "./sandbox-store.ts";
 import type { SegmentRules } from "./segment-rules.ts";
 
-export interface SandboxSetOptions {
+export interface SandboxSetOptions extends OutboundOptions {
   /** The folder where namespaces are mounted. */
   readonly folder: string;
   /** The folder of the sandboxes' records. */
@@ -124,6 +126,12 @@ export class SandboxSet {
   /** Sandboxes whose links have been created. */
   linked(): readonly Sandbox[] {
     return this.all().filter(({ linked }) => linked);
+  }
+
+  /** The links by which tasks reach the outside. */
+  outboundLinks(): OutboundLink[] {
+    const { names } = this.#options;
+    return this.linked().flatMap(({ path, record }) => outboundLinkOf(path, record, names) ?? []);
   }
 
   /** Creates a container's network namespace with its addresses, load balancer and default route. */
@@ -222,6 +230,7 @@ export class SandboxSet {
     }
     await addIpv6Egress(path, record, names);
     sandbox.linked = true;
+    const outboundLink = outboundLinkOf(path, record, names);
     await Promise.all([
       ...record.attachments.map(({ networkId, address }) => {
         const namespace = networks.namespace(networkId);
@@ -230,6 +239,7 @@ export class SandboxSet {
       }),
       sandbox.syncRules(false),
       guarded,
+      outboundLink && this.#options.outbound?.connect(outboundLink),
       ...(record.hostPorts.length === 0 ? [] : [reconcile()]),
     ]);
   }

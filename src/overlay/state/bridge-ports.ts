@@ -1,4 +1,5 @@
 import { addressOf, macOf } from "../../base/ip.ts";
+import { outboundAddress } from "../../network/ipv6-only/plan-outbound.ts";
 import { type BridgePort, linkLocalOf } from "../../network/isolation/source-rules.ts";
 import { egressPort, type HostNames, networkPort } from "../../network/names.ts";
 import { egressAddress6 } from "./bridge-addresses6.ts";
@@ -36,13 +37,20 @@ export function networkPorts(
 }
 
 /** The ports of the egress bridge. */
-export function egressPorts(names: HostNames, senders: readonly Sender[]): BridgePort[] {
+export function egressPorts(
+  names: HostNames,
+  senders: readonly Sender[],
+  isIpv6Only = false,
+): BridgePort[] {
   return senders.flatMap((sender) => {
     const { bridgeAddress, isRouter } = sender;
     if (bridgeAddress === "") return [];
     const mac = macOf(bridgeAddress);
-    const address6 = egressAddress6(names, sender);
-    const addresses = [bridgeAddress, ...(address6 ? [address6, linkLocalOf(mac)] : [])];
+    const ipv6 = [
+      egressAddress6(names, sender) ?? [],
+      isIpv6Only && sender.external ? outboundAddress(bridgeAddress) : [],
+    ].flat();
+    const addresses = [bridgeAddress, ...ipv6, ...(ipv6.length > 0 ? [linkLocalOf(mac)] : [])];
     return { link: egressPort(names, bridgeAddress), mac, addresses, isRouter };
   });
 }

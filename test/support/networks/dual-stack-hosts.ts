@@ -12,7 +12,7 @@ import { until } from "../until.ts";
 
 /** A web server that answers / with its hostname, and /cgi-bin/peer with the client's address. */
 export const peerImage = "skep-peer:1";
-const serverScript = `mkdir -p "$1/cgi-bin"; cd "$1"; hostname > index.html
+export const serverScript = `mkdir -p "$1/cgi-bin"; cd "$1"; hostname > index.html
 printf '#!/bin/sh\\necho; echo "$REMOTE_ADDR"\\n' > cgi-bin/peer; chmod +x cgi-bin/peer
 exec $2 httpd -f -p 80`;
 
@@ -94,15 +94,24 @@ export async function answers(
   }).catch((error: unknown) => assert.fail(`${String(error)}; the last answer was ${last}`));
 }
 
-/** Sends one router advertisement with a lifetime of 30 minutes and this MTU to a test host (RFC 4861, section 4.2). */
+/** Sends one router advertisement with this MTU to a test host. */
 export async function advertiseRouter(router: TestHost, to: TestHost, mtu: number): Promise<void> {
   await shell(router, "ip addr replace fe80::77/64 dev eth0 nodad");
-  const script = `import socket, struct
+  const mtuOption = `05010000${mtu.toString(16).padStart(8, "0")}`;
+  await router.exec(["python3", "-c", advertisementScript("eth0", to.ipv6, mtuOption)]);
+}
+
+/**
+ * A Python script that sends a router advertisement with a lifetime of 30 minutes from fe80::77 (RFC 4861, section 4.2).
+ * `options` are in hexadecimal.
+ */
+export function advertisementScript(link: string, to: string, options: string): string {
+  return `import socket, struct
 s = socket.socket(socket.AF_INET6, socket.SOCK_RAW, socket.IPPROTO_ICMPV6)
 s.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_UNICAST_HOPS, 255)
-s.bind(("fe80::77", 0, 0, socket.if_nametoindex("eth0")))
-s.sendto(struct.pack("!BBHBBHIIBBHI", 134, 0, 0, 64, 0, 1800, 0, 0, 5, 1, 0, ${mtu}), ("${to.ipv6}", 0))`;
-  await router.exec(["python3", "-c", script]);
+s.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_MULTICAST_HOPS, 255)
+s.bind(("fe80::77", 0, 0, socket.if_nametoindex("${link}")))
+s.sendto(struct.pack("!BBHBBHII", 134, 0, 0, 64, 0, 1800, 0, 0) + bytes.fromhex("${options}"), ("${to}", 0))`;
 }
 
 export function isClosed(from: TestHost | number, address: string): Promise<boolean> {

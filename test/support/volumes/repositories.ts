@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runCommand } from "../../../src/base/command.ts";
+import { formatHostPort } from "../../../src/base/ip.ts";
 import { writeApiCertificates } from "../cluster/remote-access.ts";
 import type { TestHost } from "../cluster/test-hosts.ts";
 import { condaProgram } from "../programs/conda-program.ts";
@@ -41,12 +42,13 @@ export async function plainRestic(
 /** Starts Debian's sshd on port 2222. It offers only SFTP. */
 export async function startSftp(host: TestHost): Promise<SftpServer> {
   const at = (name: string): string => join(host.stateDir, "sftp", name);
+  const address = formatHostPort(host.ip, 2222);
   mkdirSync(at(""));
   for (const key of ["host", "user"])
     execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", at(key)]);
   const settings = [
     ...[
-      `ListenAddress ${host.ip}:2222`,
+      `ListenAddress ${address}`,
       `HostKey ${at("host")}`,
       `AuthorizedKeysFile ${at("user.pub")}`,
     ],
@@ -62,7 +64,7 @@ export async function startSftp(host: TestHost): Promise<SftpServer> {
     await host.exec(["ssh-keyscan", "-T", "30", "-t", "ed25519", "-p", "2222", host.ip]),
   );
   return {
-    location: `sftp://root@${host.ip}:2222/${at("repository")}`,
+    location: `sftp://root@${address}/${at("repository")}`,
     folder: at("repository"),
     privateKey: readFileSync(at("user"), "utf8"),
     hostKeyFile: at("scanned"),

@@ -47,6 +47,12 @@ describe("a program whose version is asked for", () => {
 describe("diagnose", () => {
   const cases: { name: string; given: Partial<HostState>; problem: RegExp; remedy: RegExp }[] = [
     {
+      name: "an IPv6-only host whose containers lack their outbound addresses",
+      given: { ipv6Only: { fault: "nft failed" } },
+      problem: /IPv6-only.*: nft failed/,
+      remedy: /journalctl/,
+    },
+    {
       name: "a missing kernel feature",
       given: { kernelFaults: [{ feature: "VXLAN", error: "Operation not supported" }] },
       problem: /^kernel: the kernel does not support VXLAN: Operation not supported$/,

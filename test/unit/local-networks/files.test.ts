@@ -60,6 +60,7 @@ describe("resolv.conf of a container", () => {
     assert.equal(needsResolver(false, none, host), false);
     assert.equal(needsResolver(false, none, local), true);
     assert.equal(needsResolver(false, none, { ...host, servers: [] }), true);
+    assert.equal(needsResolver(false, none, { ...host, servers: ["fe80::1%eth0"] }), true);
     assert.equal(needsResolver(false, { ...none, dns: ["1.1.1.1"] }, local), false);
   });
 });

@@ -1,0 +1,51 @@
+import { createSocket } from "node:dgram";
+import { familyOf, type IpFamily } from "../../base/cidr.ts";
+import { isHostAddress, isLoopback } from "../../base/ip.ts";
+import { documentationAddresses } from "../kernel/outward-mtu.ts";
+
+/** How far the host's packets of one address family get, from least to most. */
+const reaches = ["none", "subnets", "default-route"] as const;
+type Reach = (typeof reaches)[number];
+
+/** What the host can send from. */
+export interface HostSources {
+  /** See `defaultRouteSources`. */
+  readonly ofDefaultRoutes: readonly string[];
+  /** The addresses of all links that are not for containers. */
+  readonly ofLinks: readonly string[];
+}
+
+/**
+ * Whether the host is IPv6-only, which means that it gets further with IPv6 than with IPv4 (decision 0027). A host
+ * without any usable address is booting or has lost its link, so the `previous` answer stays.
+ */
+export function nextIsIpv6Only(previous: boolean, sources: HostSources): boolean {
+  const [ipv4, ipv6] = [reachOf(4, sources), reachOf(6, sources)];
+  if (ipv4 === "none" && ipv6 === "none") return previous;
+  return reaches.indexOf(ipv6) > reaches.indexOf(ipv4);
+}
+
+/** The source addresses that the kernel chooses on the default routes of both families. Starts no program. */
+export async function defaultRouteSources(): Promise<string[]> {
+  return (await Promise.all(documentationAddresses.map(sourceFor))).flat();
+}
+
+function reachOf(family: IpFamily, { ofDefaultRoutes, ofLinks }: HostSources): Reach {
+  const counts = (ip: string) => isRoutable(ip) && familyOf(ip) === family;
+  if (ofDefaultRoutes.some(counts)) return "default-route";
+  return ofLinks.some(counts) ? "subnets" : "none";
+}
+
+// Without an answer from DHCP, some clients assign a link-local address, with a default route that leads nowhere.
+function isRoutable(ip: string): boolean {
+  return isHostAddress(ip) && !isLoopback(ip) && !ip.startsWith("169.254.");
+}
+
+// Connecting a UDP socket sends nothing. It looks up the route, as `ip route get` does.
+function sourceFor(destination: string): Promise<string[]> {
+  const socket = createSocket(familyOf(destination) === 6 ? "udp6" : "udp4");
+  return new Promise<string[]>((resolve) => {
+    socket.on("connect", () => resolve([socket.address().address])).on("error", () => resolve([]));
+    socket.connect(9, destination);
+  }).finally(() => socket.close());
+}
