@@ -101,6 +101,13 @@ export function isHostAddress(ip: string): boolean {
   return isIPv6(ip) && !/^(::$|ff|fe[89ab])/.test(ip); // excludes ::, ff00::/8 and fe80::/10
 }
 
+/** Whether the text is a host's IP address with a port, as `formatHostPort` writes it. */
+export function isIpAndPort(text: string): boolean {
+  const [, inBrackets, plain, port] = /^(?:\[(.+)\]|([\d.]+)):([1-9]\d{0,4})$/.exec(text) ?? [];
+  const ip = canonicalIp(inBrackets ?? plain ?? "");
+  return ip !== undefined && isHostAddress(ip) && Number(port) <= 65535;
+}
+
 /** Whether this canonical address is a loopback address. */
 export function isLoopback(ip: string): boolean {
   return ip === "::1" || (isIPv4(ip) && ip.startsWith("127."));

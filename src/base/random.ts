@@ -18,3 +18,11 @@ export const systemRandom: Random = {
 export function randomInteger(random: Random, min: number, max: number): number {
   return min + Math.floor(random.float() * (max - min + 1));
 }
+
+/** Up to `count` of the items, in random order. */
+export function randomSample<T>(random: Random, items: readonly T[], count: number): T[] {
+  const rest = [...items];
+  return Array.from({ length: Math.min(count, rest.length) }, () =>
+    rest.splice(randomInteger(random, 0, rest.length - 1), 1),
+  ).flat();
+}

@@ -110,7 +110,7 @@ export async function startDaemon(
     log: log.child({ module: "access" }),
   });
   const { certificates, raftLog } = stateDir;
-  const platformDeps: Omit<NodePlatformDeps, "identity" | "addresses"> = {
+  const platformDeps: Omit<NodePlatformDeps, "identity" | "addresses" | "alsoServe"> = {
     proxies: config.registries.proxies,
     docker: { ...config.docker, ownSockets: socketPathsOf(config) },
     proxyHost: host.proxyHost,

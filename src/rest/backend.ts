@@ -28,6 +28,7 @@ import type { ProjectArchives } from "./backend/project-files.ts";
 import type { RunRequest, StartRun } from "./backend/runs.ts";
 import type { RestoredSwarm, RestoreSwarmOptions, SwarmBackup } from "./backend/swarm-backup.ts";
 import type { SwarmImages } from "./backend/swarm-images.ts";
+import type { ReconnectOptions, ReconnectResult } from "./backend/swarm-reconnect.ts";
 import type { SwarmRepository } from "./backend/swarm-repository.ts";
 import type { LocalVolumes } from "./backend/volumes.ts";
 
@@ -107,6 +108,8 @@ export interface LocalNode {
   initSwarm(options: InitSwarmOptions): Promise<string>;
   /** Throws DEADLINE_EXCEEDED after 20 s. Joining then continues in the background. */
   joinSwarm(options: JoinSwarmOptions, signal: AbortSignal): Promise<void>;
+  /** Throws UNAVAILABLE if no node of the swarm answers at any of the given addresses. */
+  reconnectSwarm(options: ReconnectOptions, signal: AbortSignal): Promise<ReconnectResult>;
   /** Warnings for the user who runs init or join, such as addresses that other nodes may not reach. */
   swarmWarnings(): readonly string[];
   /** Warnings for the user who publishes ports that programs of this host use. Never rejects. */

@@ -92,12 +92,12 @@ function withDeadPeerDetection(
 }
 
 /**
- * Opens a TLS connection for a protocol (ALPN), with the same checks as `channelCredentials`. `target` is the node's
+ * Opens a TLS connection for a protocol (ALPN), or one of several, with the same checks as `channelCredentials`. `target` is the node's
  * address, or a stream that leads to the node.
  */
 export function dialNode(
   target: string | Duplex,
-  protocol: string,
+  protocol: string | readonly string[],
   identity: TlsIdentity,
   serverRole: NodeRoleName,
 ): TLSSocket {
@@ -106,7 +106,7 @@ export function dialNode(
       ? { ...dialOptions, ...splitHostPort(target, 0) }
       : { socket: target }),
     ...contextOptions(identity),
-    ALPNProtocols: [protocol],
+    ALPNProtocols: [protocol].flat(),
     servername: tlsServerName,
     checkServerIdentity: checkServer(identity, serverRole),
   });

@@ -72,6 +72,7 @@ const rules: Record<string, Rule> = {
   "Task.earlierRestarts": { ifLost: "a node without a leader may restart the task more often" },
   "Task.forwarding": { ifLost: "absent nodes lose their requests to the task, as with 0.5.0" },
   "Node.restartedAtMs": { ifLost: "tasks stay where a cold start has put them, as with 0.6.0" },
+  "NodeDescription.movedFrom": { ifLost: "the node reports it to the next leader" },
   "NodeDescription.bootId": { ifLost: "the node reports it to the next leader" },
   "NodeDescription.unwrittenVolumes": { ifLost: "the node reports it to the next leader" },
   "VolumeCopy.hasWrites": { ifLost: "the node reports it to the next leader" },

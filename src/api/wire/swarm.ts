@@ -49,6 +49,23 @@ export interface SwarmJson extends ObjectJson {
   JoinTokens: { Worker: string; Manager: string };
 }
 
+/** The body of POST /swarm/reconnect. */
+export interface ReconnectJson {
+  RemoteAddrs: string[];
+  AdvertiseAddr: string;
+  DataPathAddr: string;
+}
+
+/** The response of POST /swarm/reconnect. */
+export interface ReconnectResultJson {
+  /** The nodes that have answered at `RemoteAddrs`. */
+  Nodes: { NodeID: string; Role: "manager" | "worker"; Addr: string }[];
+  /** Those of `RemoteAddrs` at which no node of the swarm has answered. */
+  Silent: string[];
+  /** Whether the node has a session with the leader. */
+  Connected: boolean;
+}
+
 /** GET /swarm/unlockkey; also the body of POST /swarm/unlock. */
 export interface UnlockKeyJson {
   UnlockKey: string;

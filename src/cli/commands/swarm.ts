@@ -22,6 +22,7 @@ import {
   requireNetworkFlags,
   sendersHelp,
 } from "../swarm/swarm-networks.ts";
+import { addReconnectCommand } from "../swarm/swarm-reconnect.ts";
 import { addRepositoryCommands } from "../swarm/swarm-repository.ts";
 import {
   type AddressFlags,
@@ -164,6 +165,7 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
       if (Object.keys(options).length === 0) command.help();
       await update(open(), options);
     });
+  addReconnectCommand(swarm, open);
   addCheckCommand(swarm, open);
   addCaCommand(swarm, open);
   addAcmeCommands(swarm, open);

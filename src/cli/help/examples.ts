@@ -42,6 +42,10 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   "swarm address ls": ["skep swarm address ls"],
   "swarm address rm": ["skep swarm address rm 192.0.2.100"],
   "swarm site-ca": ["skep swarm site-ca > sites.pem", "skep swarm site-ca --rotate"],
+  "swarm reconnect": [
+    "skep swarm reconnect 10.0.0.21 10.0.0.22",
+    "skep swarm reconnect --advertise-addr eth0",
+  ],
   "swarm unlock": ["skep swarm unlock", "skep swarm unlock < unlock.key"],
   "swarm unlock-key": ["skep swarm unlock-key -q", "skep swarm unlock-key --rotate"],
   "swarm backup": ["skep swarm backup --key-file swarm.key swarm.backup"],

@@ -33,7 +33,13 @@ import type { RevisionJson } from "../../api/wire/revision.ts";
 import type { MaintenanceJson, RouteListJson, RouteTopJson } from "../../api/wire/route.ts";
 import type { SecretJson } from "../../api/wire/secret.ts";
 import type * as service from "../../api/wire/service.ts";
-import type { SwarmJson, SwarmSpecJson, UnlockKeyJson } from "../../api/wire/swarm.ts";
+import type {
+  ReconnectJson,
+  ReconnectResultJson,
+  SwarmJson,
+  SwarmSpecJson,
+  UnlockKeyJson,
+} from "../../api/wire/swarm.ts";
 import type { AcmeJson, AcmeSetJson, SiteCaJson } from "../../api/wire/swarm-acme.ts";
 import type { AddressJson, AddressSpecJson } from "../../api/wire/swarm-address.ts";
 import type { RestoredSwarmJson } from "../../api/wire/swarm-backup.ts";
@@ -68,6 +74,7 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     inspect: this.at("/swarm").get<SwarmJson>,
     init: this.at("/swarm/init").send<string, body.InitJson>,
     join: this.at("/swarm/join").send<void, body.JoinJson>,
+    reconnect: this.at("/swarm/reconnect").send<ReconnectResultJson, ReconnectJson>,
     leave: this.at("/swarm/leave").post<void, Force>,
     update: this.at("/swarm/update").send<void, SwarmSpecJson, Versioned & Rotations>,
     unlock: this.at("/swarm/unlock").send<void, UnlockKeyJson>,

@@ -1,10 +1,11 @@
 import { networkInterfaces } from "node:os";
+import { isDeepStrictEqual } from "node:util";
 import { pollDelayMs } from "../../base/async/poll-delay.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { linkIndex } from "../../base/kernel/bpf.ts";
 import type { Logger } from "../../base/log.ts";
-import { redetectAddresses } from "../config/address-origins.ts";
+import { redetectAddresses, type StoredAddresses } from "../config/address-origins.ts";
 import type { MemberState } from "../state/member-file.ts";
 import type { SwarmMember } from "../state/swarm-view.ts";
 
@@ -13,11 +14,13 @@ const checkMs = 3_000;
 const settleMs = 60_000;
 
 export interface AddressFollowerDeps {
-  readonly node: Pick<SwarmMember, "manager" | "worker">;
+  readonly node: Pick<SwarmMember, "manager" | "worker" | "raftStatus">;
   readonly record: {
     readonly state: MemberState;
     change(change: Partial<MemberState>): Promise<void>;
   };
+  /** Called when the advertised address has changed. */
+  readonly onMoved: () => void;
   readonly stopping: AbortSignal;
   readonly clock: Clock;
   readonly log: Logger;
@@ -59,64 +62,79 @@ export class AddressFollower {
     return this.#checking;
   }
 
-  async #check(): Promise<void> {
-    const { node, record, clock, log } = this.#deps;
+  /** Stores the node's addresses, and reports them to the swarm if they have changed. */
+  async moveTo(addresses: StoredAddresses): Promise<void> {
+    const { node, record, onMoved, clock, log } = this.#deps;
     const before = record.state;
+    const { advertiseAddress, dataPathAddress, origins } = addresses;
+    const hasMoved = advertiseAddress !== before.advertiseAddress;
+    if (!hasMoved && dataPathAddress === before.dataPathAddress) {
+      // The round trip through JSON drops undefined values, as storing does.
+      const [stored, detected] = JSON.parse(JSON.stringify([before.origins, origins]));
+      if (!isDeepStrictEqual(stored, detected)) await record.change({ origins });
+      return;
+    }
+    log.info({ advertiseAddress, dataPathAddress }, "this node has a new address");
+    this.#settlingSinceMs = clock.monotonic();
+    const movedFrom = hasMoved ? before.advertiseAddress : before.movedFrom;
+    const saved = record.change({ advertiseAddress, dataPathAddress, origins, movedFrom });
+    node.worker()?.refreshDescription();
+    if (hasMoved) onMoved();
+    await saved;
+  }
+
+  async #check(): Promise<void> {
+    const { node, record } = this.#deps;
     const exists = (link: string) => linkIndex(link) !== 0;
     // Exclude the swarm's floating IPs, which must not be chosen as the node's new address.
     const hostInterfaces = Object.entries(networkInterfaces()).map(([link, entries]) => [
       link,
       entries?.filter(({ address }) => !node.worker()?.platform?.edge.floating.holds(address)),
     ]);
-    const detected = redetectAddresses(before, {
-      interfaces: Object.fromEntries(hostInterfaces),
-      exists,
-    });
-    const hasMoved = detected.advertiseAddress !== before.advertiseAddress;
-    if (hasMoved || detected.dataPathAddress !== before.dataPathAddress) {
-      const { advertiseAddress, dataPathAddress } = detected;
-      log.info({ advertiseAddress, dataPathAddress }, "this node has a new address");
-      this.#settlingSinceMs = clock.monotonic();
-      const isManager = before.raftId !== 0;
-      const movedFrom = hasMoved && isManager ? before.advertiseAddress : before.movedFrom;
-      const saved = record.change({ ...detected, movedFrom });
-      node.worker()?.refreshDescription();
-      await saved;
-    } else if (before.origins === undefined && detected.origins !== undefined) {
-      // The addresses are unchanged, but the interfaces that they come from have not been stored yet.
-      await record.change(detected);
-    }
-    if (record.state.movedFrom !== undefined) await this.#finishMove();
+    const interfaces = Object.fromEntries(hostInterfaces);
+    await this.moveTo(redetectAddresses(record.state, { interfaces, exists }));
+    this.#recordInRaft();
+    if (record.state.movedFrom === undefined || !this.#isMoveComplete()) return;
+    await record.change({ movedFrom: undefined });
+    node.worker()?.refreshDescription();
   }
 
-  /** A manager's address change is complete when Raft has the new address and all nodes have reconnected. */
-  async #finishMove(): Promise<void> {
-    const { node, record, clock, log } = this.#deps;
-    const { nodeId, advertiseAddress } = record.state;
+  /** A worker's move is complete with its session, and a manager's when all nodes have reconnected. */
+  #isMoveComplete(): boolean {
+    const { node, record, clock } = this.#deps;
+    if (clock.monotonic() - this.#settlingSinceMs <= settleMs) return false;
+    if (node.worker()?.hasSession !== true) return false;
+    if (record.state.raftId === 0) return true;
+    const nodes = [...(node.manager()?.store.view().all("node") ?? [])];
+    const areAllNodesReady = nodes.every(({ status }) => status?.state === "READY_NODE");
+    return areAllNodesReady && this.#addressInRaft() === record.state.advertiseAddress;
+  }
+
+  #addressInRaft(): string | undefined {
+    const { node, record } = this.#deps;
+    const members = node.raftStatus()?.recordedMembers;
+    return members?.find(({ nodeId }) => nodeId === record.state.nodeId)?.address;
+  }
+
+  /** Asks the leader to record a manager's new address, which nodes that were offline then get with the log. */
+  #recordInRaft(): void {
+    const { node, record, log } = this.#deps;
+    const { advertiseAddress, movedFrom } = record.state;
     const manager = node.manager();
-    if (manager === undefined) return;
-    const raftHasNewAddress = manager
-      .peers()
-      .some((peer) => peer.nodeId === nodeId && peer.address === advertiseAddress);
-    if (raftHasNewAddress) {
-      const areAllNodesReady = [...manager.store.view().all("node")].every(
-        ({ status }) => status?.state === "READY_NODE",
-      );
-      const isSettled = clock.monotonic() - this.#settlingSinceMs > settleMs;
-      if (areAllNodesReady && isSettled) await record.change({ movedFrom: undefined });
-    } else if (!this.#isAnnouncing) {
-      this.#isAnnouncing = true;
-      manager
-        .announceAddress(advertiseAddress)
-        .catch((error: unknown) =>
-          log.debug(
-            { err: errorMessage(error) },
-            "the managers have not taken this one's new address yet",
-          ),
-        )
-        .finally(() => {
-          this.#isAnnouncing = false;
-        });
-    }
+    const isRecorded = (this.#addressInRaft() ?? advertiseAddress) === advertiseAddress;
+    if (movedFrom === undefined || manager === undefined || isRecorded || this.#isAnnouncing)
+      return;
+    this.#isAnnouncing = true;
+    manager
+      .announceAddress(advertiseAddress)
+      .catch((error: unknown) =>
+        log.debug(
+          { err: errorMessage(error) },
+          "the managers have not taken this one's new address yet",
+        ),
+      )
+      .finally(() => {
+        this.#isAnnouncing = false;
+      });
   }
 }

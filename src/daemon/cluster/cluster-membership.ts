@@ -6,6 +6,7 @@ import { readBackup } from "../../manager/recovery/backup.ts";
 import { clearVolumeCommands } from "../../platform/worker/volumes/commands/copy-reconciler.ts";
 import type { SwarmStateData } from "../../rest/backend/node-info.ts";
 import type { RestoredSwarm, RestoreSwarmOptions } from "../../rest/backend/swarm-backup.ts";
+import type { ReconnectOptions, ReconnectResult } from "../../rest/backend/swarm-reconnect.ts";
 import type { InitSwarmOptions, JoinSwarmOptions } from "../../rest/backend.ts";
 import { addressWarnings, type ChosenAddresses } from "../config/addresses.ts";
 import { CurrentMember, type MemberDeps } from "./current-member.ts";
@@ -25,6 +26,7 @@ import {
 import type { NodeRunner } from "./node-runner.ts";
 import { chooseOwnAddresses } from "./own-addresses.ts";
 import { isTokenOfOwnCluster } from "./own-cluster-token.ts";
+import { reconnect } from "./reconnect.ts";
 import { checkJoinToken, withSwarmPort } from "./request-membership.ts";
 import { stateOfMember, stateWithoutMember } from "./swarm-state.ts";
 
@@ -175,6 +177,16 @@ export class ClusterMembership {
     } finally {
       this.#attempt = undefined;
     }
+  }
+
+  /** Tells the running node about new addresses. See `reconnect`. */
+  async reconnect(options: ReconnectOptions, signal: AbortSignal): Promise<ReconnectResult> {
+    return await this.#changeMembership(async () => {
+      const member = this.#current.node;
+      if (member === undefined)
+        throw failedPrecondition(this.#current.error || "this node has not joined a swarm yet");
+      return await reconnect(member, options, { clock: this.#deps.clock, signal });
+    });
   }
 
   /**

@@ -35,6 +35,7 @@ import { checkLogMatchesCluster } from "../older-versions/unencrypted-log.ts";
 import { ImageSaver } from "../saved-images/image-saver.ts";
 import { RestoredImages } from "../saved-images/restored-images.ts";
 import type { MemberState } from "../state/member-file.ts";
+import type { NodeDiscovery } from "./node-discovery.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
 import { openRaftDisk } from "./raft-disk.ts";
 
@@ -58,6 +59,7 @@ export interface ManagerHostDeps
       "managerPlatform" | "onRaftFailed" | "clock" | "random" | "log" | "meter"
     > {
   readonly identity: IdentitySource;
+  readonly discovery: Pick<NodeDiscovery, "book" | "serve">;
   readonly proxies: Proxies;
   /** Undefined until the worker of this node has started. */
   readonly imageSource: () => ImageSourceDeps | undefined;
@@ -106,6 +108,7 @@ export async function startManagerHost(
     server.add("VolumeSource", volumeSourceHandlers(deps.volumeSource), volumeSourceRoles);
   }
   serveRelay(server, deps);
+  deps.discovery.serve(server);
   // The leader dials a new member before the member knows its Raft ID. Hold those connections, because refusing them
   // would delay the join by a backoff and a heartbeat.
   const releaseLinks = options.state.raftId === 0 ? server.holdLinks(raftProtocol) : undefined;
@@ -127,12 +130,18 @@ export async function startManagerHost(
         hosts: hostWatches(server, clock),
         startRaft: async (parts) => {
           raft = await startRaft(parts, options, { ...deps, server, closing });
-          raft.onLeadership(() => {
+          const reportLeader = (): void => {
             const address = manager?.leaderAddress();
             if (address === undefined) return;
             deps.onLeader(address);
             manager?.leaderUpdates.announce(address);
+          };
+          raft.onLeadership(reportLeader);
+          const unsubscribe = deps.discovery.book.onChange(() => {
+            raft?.refreshMembers();
+            reportLeader();
           });
+          closing.push(async () => unsubscribe());
           releaseLinks?.();
           return raft;
         },
@@ -190,7 +199,16 @@ async function startRaft(
       forceNewCluster: state.takingOver === "force-new-cluster",
       peers: parts.peers,
     },
-    { storage, snapshots, transport, stateMachine: parts.stateMachine, clock, random, log },
+    {
+      storage,
+      snapshots,
+      transport,
+      stateMachine: parts.stateMachine,
+      resolveAddress: (member) => deps.discovery.book.resolve(member),
+      clock,
+      random,
+      log,
+    },
   ).catch(async (error: unknown) => {
     await transport.stop();
     await storage.close(); // releases its lock for the next attempt

@@ -8,6 +8,7 @@ import type { CurrentIdentity } from "../keys/current-identity.ts";
 import { mustRejoinRaft } from "./desired-role.ts";
 import { type ManagerHost, startManagerHost } from "./manager-host.ts";
 import type { MemberRecord } from "./member-record.ts";
+import type { NodeDiscovery } from "./node-discovery.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
 
 /** What a manager needs of the node on which it runs. */
@@ -15,6 +16,7 @@ export interface HostingNode {
   readonly identity: CurrentIdentity;
   readonly record: MemberRecord;
   readonly channels: ChannelPool;
+  readonly discovery: NodeDiscovery;
   readonly stopping: AbortSignal;
   readonly managers: () => readonly string[];
   readonly worker: () => NodeWorker | undefined;
@@ -91,6 +93,7 @@ export class ManagerRole {
       {
         identity: this.#node.identity,
         channels: this.#node.channels,
+        discovery: this.#node.discovery,
         managers: this.#node.managers,
         stopping: this.#node.stopping,
         imageSource: () => this.#node.worker()?.platform?.sharing.source,

@@ -1,7 +1,6 @@
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
-import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
 import type { Worker } from "../../worker/worker.ts";
 import type { MemberState } from "../state/member-file.ts";
 import type { StateDir } from "../state/state-dir.ts";
@@ -40,16 +39,6 @@ export class MemberRecord {
   async change(change: Partial<MemberState>): Promise<void> {
     this.#state = { ...this.#state, ...change };
     await this.#deps.stateDir.writeMember(this.#state);
-  }
-
-  /** Stores the addresses of the managers that the leader has named. */
-  saveManagers(message: SessionMessage): void {
-    const managers = message.managers.flatMap(({ peer }) => (peer === null ? [] : [peer.address]));
-    if (managers.length === 0 || String(managers) === String(this.#state.managers)) return;
-    this.change({ managers }).catch((error: unknown) => {
-      const err = errorMessage(error);
-      this.#deps.log.warn({ err }, "could not store the addresses of the managers");
-    });
   }
 
   /**

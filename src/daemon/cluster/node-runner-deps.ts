@@ -27,7 +27,9 @@ export interface NodeRunnerDeps {
   readonly onRaftFailed: (error: unknown) => void;
   /** Without it, the worker only runs tasks. */
   readonly workerPlatform:
-    | ((core: WorkerCore & Pick<NodePlatformDeps, "identity" | "addresses">) => NodePlatform)
+    | ((
+        core: WorkerCore & Pick<NodePlatformDeps, "identity" | "addresses" | "alsoServe">,
+      ) => NodePlatform)
     | undefined;
   readonly managerPlatform: ((deps: ManagerPlatformDeps) => ManagerPlatform) | undefined;
   readonly clock: Clock;

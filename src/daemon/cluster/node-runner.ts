@@ -8,6 +8,9 @@ import type { NodeWorker } from "../../platform/worker/node-platform.ts";
 import type { RaftNodeStatus } from "../../raft/node/raft-node-options.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
+import type { Contact } from "../../rpc/discovery/announcement.ts";
+import type { Refusal } from "../../worker/agent/refusal.ts";
+import type { StoredAddresses } from "../config/address-origins.ts";
 import { CurrentIdentity } from "../keys/current-identity.ts";
 import type { MemberState } from "../state/member-file.ts";
 import { AddressFollower } from "./address-follower.ts";
@@ -16,6 +19,7 @@ import { followPressure } from "./follow-pressure.ts";
 import { type HostingNode, ManagerRole } from "./manager-role.ts";
 import { MemberRecord } from "./member-record.ts";
 import { openNodeChannels } from "./node-channels.ts";
+import { NodeDiscovery } from "./node-discovery.ts";
 import { NodeRefusal } from "./node-refusal.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
 import { startWorker, type WorkingNode } from "./start-worker.ts";
@@ -29,6 +33,7 @@ export class NodeRunner {
   readonly #record: MemberRecord;
   readonly #managerRole: ManagerRole;
   readonly #addresses: AddressFollower;
+  readonly #discovery: NodeDiscovery;
   #worker: NodeWorker | undefined;
   #session: SessionMessage | undefined;
   readonly #stopping = new AbortController();
@@ -47,7 +52,8 @@ export class NodeRunner {
     this.#deps = deps;
     this.#record = new MemberRecord(state, deps);
     const [record, stopping] = [this.#record, this.#stopping.signal];
-    this.#addresses = new AddressFollower({ node: this, record, stopping, clock, log });
+    const onMoved = () => this.#discovery.onMoved();
+    this.#addresses = new AddressFollower({ node: this, record, onMoved, stopping, clock, log });
     this.#refusal = new NodeRefusal({
       record,
       suspendManager: () => this.#managerRole.suspend(),
@@ -55,11 +61,21 @@ export class NodeRunner {
       log,
     });
     this.#identity = new CurrentIdentity(identity);
+    this.#discovery = new NodeDiscovery({
+      ...deps,
+      node: this,
+      record,
+      identity: this.#identity,
+      isRefused: () => this.refusal !== "",
+      onRefused: (refusal) => this.#onRefused(refusal),
+      stopping,
+    });
     this.#channels = openNodeChannels(this, this.#identity, stopping, deps);
     const node: HostingNode = {
       identity: this.#identity,
       record: this.#record,
       channels: this.#channels,
+      discovery: this.#discovery,
       stopping: this.#stopping.signal,
       managers: () => this.managers(),
       worker: () => this.#worker,
@@ -99,6 +115,7 @@ export class NodeRunner {
       if (!member.isLocked) await member.#resumeRole(bootstrap);
       await member.#startWorker();
       member.#refusal.resume();
+      member.#discovery.start();
       if (!member.isLocked) member.#startRenewer(isNew);
     } catch (error) {
       await member.stop().catch((err: unknown) => {
@@ -131,6 +148,7 @@ export class NodeRunner {
     this.#identity.replace(await vault.loadIdentity());
     await this.#resumeRole();
     this.#startRenewer();
+    this.#discovery.wake();
   }
 
   /** Undefined on a worker. */
@@ -169,7 +187,17 @@ export class NodeRunner {
 
   /** Looks for the leader at these host:port addresses from now on. Tasks keep running. */
   async useManagers(managers: readonly string[]): Promise<void> {
-    await this.#record.change({ managers });
+    await this.#discovery.replaceManagers(managers);
+  }
+
+  /** Exchanges the managers' addresses with the nodes at these host:port addresses, and returns those that answer. */
+  async contact(addresses: readonly string[]): Promise<Contact[]> {
+    return await this.#discovery.contact(addresses);
+  }
+
+  /** Advertises other addresses from now on. The listen address must be unchanged. */
+  async moveTo(addresses: StoredAddresses): Promise<void> {
+    await this.#addresses.moveTo(addresses);
   }
 
   /** The certificate and key that are in use. */
@@ -181,7 +209,7 @@ export class NodeRunner {
   managers(): readonly string[] {
     if (this.isLocked) return [];
     const leader = this.manager()?.leaderAddress();
-    const managers = this.state.managers;
+    const managers = this.#discovery.managers().map(({ address }) => address);
     return leader === undefined
       ? managers
       : [leader, ...managers.filter((manager) => manager !== leader)];
@@ -189,8 +217,7 @@ export class NodeRunner {
 
   /** The managers of the cluster; without node ids until the leader has sent them. */
   peers(): readonly { nodeId: string; address: string }[] {
-    const sent = this.#session?.managers.flatMap(({ peer }) => (peer === null ? [] : [peer]));
-    return sent ?? this.state.managers.map((address) => ({ nodeId: "", address }));
+    return this.#discovery.managers();
   }
 
   /** Removes the node's tasks from all load balancers, then stops them. The node gets no new ones. */
@@ -271,13 +298,16 @@ export class NodeRunner {
       isShuttingDown: () => this.#isShuttingDown,
       onSession: (message) => this.#onSession(message),
       onAssignments: () => this.#syncFeatures(),
-      onRefused: (refusal) => {
-        if (!this.#stopping.signal.aborted) this.#refusal.onRefused(refusal);
-        // A cloned node must not obtain certificates under the original's ID.
-        if (refusal.kind === "copy") void this.#certificate.renewer.stop();
-      },
+      onRefused: (refusal) => this.#onRefused(refusal),
+      serveDiscovery: (server) => this.#discovery.serve(server),
     };
     this.#worker = await startWorker(node, this.#deps);
+  }
+
+  #onRefused(refusal: Refusal): void {
+    if (!this.#stopping.signal.aborted) this.#refusal.onRefused(refusal);
+    // A cloned node must not obtain certificates under the original's ID.
+    if (refusal.kind === "copy") void this.#certificate.renewer.stop();
   }
 
   #onSession(message: SessionMessage): void {
@@ -285,7 +315,7 @@ export class NodeRunner {
     this.#session = message;
     this.#refusal.onAccepted(this.#identity.current().role);
     if (this.registered) this.#onRegistered();
-    this.#record.saveManagers(message);
+    this.#discovery.onSession(message);
     // A locked node has no key to request a certificate with.
     if (!this.isLocked) this.#certificate.onSessionMessage(before, message);
   }

@@ -2,6 +2,7 @@ import { hostname } from "node:os";
 import { defined } from "../../base/defined.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { NodeWorker } from "../../platform/worker/node-platform.ts";
+import type { RpcServer } from "../../rpc/server/rpc-server.ts";
 import { describeNode } from "../../worker/node-description.ts";
 import { volumeDriverNames } from "../../worker/volumes/plugins/plugin-files.ts";
 import { Worker } from "../../worker/worker.ts";
@@ -17,6 +18,7 @@ export interface WorkingNode
   extends Pick<WorkerDeps, "channels" | "managers" | "onSession" | "onAssignments" | "onRefused"> {
   readonly identity: CurrentIdentity;
   readonly record: MemberRecord;
+  readonly serveDiscovery: (server: RpcServer) => void;
   readonly isShuttingDown: () => boolean;
 }
 
@@ -30,7 +32,10 @@ export async function startWorker(node: WorkingNode, deps: NodeRunnerDeps): Prom
       ...host,
       nodeId: node.record.state.nodeId,
       stateDir: deps.stateDir.worker,
-      describe: () => ({ ...describeThisNode(node, deps), ...defined({ bootId }) }),
+      describe: () => ({
+        ...describeThisNode(node, deps),
+        ...defined({ bootId, movedFrom: node.record.state.movedFrom }),
+      }),
       swarmAttachments: host.localNetworks.swarm,
       taskLinks: host.localNetworks.taskLinks,
       onContainer: (action, id, attributes) => events.emit("container", action, id, attributes),
@@ -39,7 +44,13 @@ export async function startWorker(node: WorkingNode, deps: NodeRunnerDeps): Prom
       log: deps.log,
     },
     workerPlatform &&
-      ((core) => workerPlatform({ ...core, identity: node.identity, addresses: node.record })),
+      ((core) =>
+        workerPlatform({
+          ...core,
+          identity: node.identity,
+          addresses: node.record,
+          alsoServe: node.serveDiscovery,
+        })),
   );
 }
 

@@ -14,8 +14,13 @@ import {
 export interface AddressOrigin {
   /** The interface that had the address. */
   readonly link: string;
-  /** What the user specified: nothing, the interface, or the address itself. An explicit address is never changed. */
+  /** What the user specified: nothing, the interface, or the address itself. */
   readonly named: "nothing" | "link" | "address";
+  /**
+   * Set if an explicit address is the only one of its family on the interface, so that any successor there is
+   * unambiguous. Other explicit addresses are never changed.
+   */
+  readonly isSole?: true;
 }
 
 export interface AddressOrigins {
@@ -59,13 +64,17 @@ export function originsOf(
   };
 }
 
-/** Detects replacements for node addresses that the host has lost, unless the user specified them explicitly. */
+/** Detects replacements for node addresses that the host has lost. */
 export function redetectAddresses(node: StoredAddresses, host: HostLinks): StoredAddresses {
   const { listenAddress, advertiseAddress, dataPathAddress } = node;
   const origins = node.origins ?? guessOrigins(node, host.interfaces);
   const { host: advertised, port } = splitHostPort(advertiseAddress, defaultSwarmPort);
-  const advertise = redetect(advertised, origins?.advertise, host);
-  const dataPath = redetect(dataPathAddress, origins?.dataPath, host);
+  // A node that listens on one address cannot be reached at another.
+  const isBound = (ip: string) => ip === hostOf(listenAddress);
+  const follow = (ip: string, origin: AddressOrigin | undefined) =>
+    isBound(ip) ? { ip, origin } : redetect(ip, origin, host);
+  const advertise = follow(advertised, origins?.advertise);
+  const dataPath = follow(dataPathAddress, origins?.dataPath);
   return {
     listenAddress,
     advertiseAddress: formatHostPort(advertise.ip, port),
@@ -89,15 +98,29 @@ function redetect(
   origin: AddressOrigin | undefined,
   { interfaces, exists }: HostLinks,
 ) {
+  if (origin === undefined) return { ip, origin };
+  const isSameFamily = (address: string) => address.includes(":") === ip.includes(":");
+  const addressesOn = (link: string) =>
+    usableAddresses(interfaces[link]).flatMap(({ address }) =>
+      isSameFamily(address) ? address : [],
+    );
   const hostHasIp = linkWith(ip, interfaces) !== "";
-  if (origin === undefined || origin.named === "address" || hostHasIp) return { ip, origin };
+  if (origin.named === "address") {
+    const [next, ...more] = addressesOn(origin.link);
+    const { link, named } = origin;
+    if (hostHasIp) {
+      const isSole = next === ip && more.length === 0;
+      return { ip, origin: isSole ? { link, named, isSole } : { link, named } };
+    }
+    return { ip: origin.isSole && more.length === 0 ? (next ?? ip) : ip, origin };
+  }
+  if (hostHasIp) return { ip, origin };
   const all = ownAddresses(interfaces);
   // If an auto-detected interface is gone and the host has a single address, assume that the interface was renamed.
   const isRenamed = origin.named === "nothing" && !exists(origin.link) && all.length === 1;
   const link = (isRenamed && all[0]?.name) || origin.link;
-  const isSameFamily = (address: string) => address.includes(":") === ip.includes(":");
-  const next = usableAddresses(interfaces[link]).find(({ address }) => isSameFamily(address));
-  return next === undefined ? { ip, origin } : { ip: next.address, origin: { ...origin, link } };
+  const [next] = addressesOn(link);
+  return next === undefined ? { ip, origin } : { ip: next, origin: { ...origin, link } };
 }
 
 /**

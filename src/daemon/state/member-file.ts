@@ -2,6 +2,7 @@ import { ClusterError, failedPrecondition } from "../../base/errors.ts";
 import { parseJsonRecord } from "../../base/json-record.ts";
 import { replaceNode } from "../../ca/node/replace-node.ts";
 import { formatFor, unsupportedFeaturesReason } from "../../model/features/stored-features.ts";
+import type { ManagerAddress } from "../../rpc/discovery/announcement.ts";
 import type { AddressOrigins } from "../config/address-origins.ts";
 import { checkFormat, checksumOf, withChecksum } from "./checked-file.ts";
 
@@ -25,7 +26,7 @@ export interface MemberState {
   readonly dataPathAddress: string;
   /** How the two addresses above were chosen, which decides whether they follow changes of the host's address. */
   readonly origins?: AddressOrigins | undefined;
-  /** A manager's previous `advertiseAddress`, until the rest of the swarm has picked up the new one. */
+  /** The previous `advertiseAddress`, until the rest of the swarm has picked up the new one. */
   readonly movedFrom?: string | undefined;
   /** The data path port, as received when joining. Stored because a worker without networks is never sent it again. */
   readonly vxlanPort?: number;
@@ -33,6 +34,8 @@ export interface MemberState {
   readonly raftId: number;
   /** The last known host:port of each manager. */
   readonly managers: readonly string[];
+  /** The same list with node ids. Read it with `storedManagers`. */
+  readonly knownManagers?: readonly ManagerAddress[];
   /**
    * Set while an init, join or restore is incomplete. If the daemon exits meanwhile, the next start discards the
    * membership.
@@ -51,6 +54,15 @@ export interface MemberState {
 
 const formatVersionMax = 2;
 const recoveryAdvice = `put back a good copy, or ${replaceNode}`;
+
+/** The stored managers. They have no node ids if `managers` was changed alone, as older versions do. */
+export function storedManagers({
+  managers,
+  knownManagers,
+}: MemberState): readonly ManagerAddress[] {
+  const isCurrent = String(knownManagers?.map(({ address }) => address)) === String(managers);
+  return (isCurrent && knownManagers) || managers.map((address) => ({ nodeId: "", address }));
+}
 
 /** The text of member.json. */
 export function encodeMember(state: MemberState): string {
@@ -106,6 +118,7 @@ function isMemberState(body: object): body is MemberState {
     Array.isArray(state.features ?? []) &&
     texts.every((text) => typeof text === "string" && text !== "") &&
     Number.isSafeInteger(state.raftId) &&
+    Array.isArray(state.knownManagers ?? []) &&
     Array.isArray(state.managers) &&
     state.managers.every((address) => typeof address === "string")
   );

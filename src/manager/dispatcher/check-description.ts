@@ -1,5 +1,5 @@
 import { invalidArgument } from "../../base/errors.ts";
-import { canonicalIp, isHostAddress } from "../../base/ip.ts";
+import { canonicalIp, isHostAddress, isIpAndPort } from "../../base/ip.ts";
 import type { NodeDescription, NodeDescriptionInput } from "../../gen/skep/NodeDescription.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
 import { isRoute, nodeRoutesMax } from "../../model/networks/node-routes.ts";
@@ -33,6 +33,8 @@ export function checkDescription(nodeId: string, description: NodeDescription | 
     const text = JSON.stringify(dataPathAddress.slice(0, 64));
     refuse(`the data path address ${text} must be the IP address of one host`);
   }
+  if (description.movedFrom !== undefined && !isIpAndPort(description.movedFrom))
+    refuse("the previous address must be an IP address with a port");
   const ips = description.addresses?.ips ?? [];
   if (ips.length > hostAddressesMax || ips.some((text) => canonicalIp(text) !== text)) {
     refuse(`the host's addresses must be at most ${hostAddressesMax} IP addresses`);

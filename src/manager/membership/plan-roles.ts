@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { splitHostPort } from "../../base/ip.ts";
 import type { ManagerStatus } from "../../gen/skep/ManagerStatus.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { RaftMember } from "../../gen/skep/RaftMember.ts";
@@ -62,6 +63,18 @@ export function planRoles(input: RolesInput): RoleAction[] {
     if (!nodeIds.has(member.nodeId)) actions.push(planRemoval(member, input));
   }
   return actions;
+}
+
+/**
+ * The node with a new manager status. If its status has the IP address of the previous one, that changes too: the
+ * leader's own session comes from the loopback address, so it never shows the new one.
+ */
+export function withManagerStatus(node: Node, managerStatus: ManagerStatus | null): Node {
+  const [before, after] = [node.managerStatus, managerStatus].map(
+    (status) => status?.addr && splitHostPort(status.addr, 0).host,
+  );
+  if (!after || !node.status || node.status.addr !== before) return { ...node, managerStatus };
+  return { ...node, managerStatus, status: { ...node.status, addr: after } };
 }
 
 // These actions must run before a node's `managerStatus` is cleared, since that is how a later leader would learn that

@@ -7,7 +7,7 @@ import { isManager } from "../../model/features/availability.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import { changeNode } from "../common/change-node.ts";
-import { planRoles, type RoleAction } from "./plan-roles.ts";
+import { planRoles, type RoleAction, withManagerStatus } from "./plan-roles.ts";
 import type { RaftControl } from "./raft-control.ts";
 import { recordRemoved, removedRaftIds } from "./removed-members.ts";
 
@@ -143,7 +143,9 @@ export class RoleManager {
         await setFields(action.nodeId, { role: "WORKER", managerStatus: null });
         break;
       case "setStatus":
-        await setFields(action.nodeId, { managerStatus: action.status });
+        await store.update((tx) =>
+          changeNode(tx, action.nodeId, (node) => withManagerStatus(node, action.status)),
+        );
         break;
       case "recordRemoved":
         await store.update((tx) => {

@@ -1,5 +1,6 @@
 import type { Proxies } from "../../base/http/choose-proxy.ts";
 import type { Logger } from "../../base/log.ts";
+import type { Peer } from "../../gen/skep/Peer.ts";
 import type { Problem } from "../../gen/skep/Problem.ts";
 import type { CoreLeader, CoreManager, ManagerAdditions } from "../../manager/additions.ts";
 import { startAll } from "../../manager/common/loop.ts";
@@ -64,7 +65,11 @@ export class ManagerPlatform implements ManagerAdditions {
   }
 
   wrapControl(api: ControlApi): ControlApi {
-    return withLocalResponses(api, { ...this.#deps, timeSeries: this.#history });
+    return withLocalResponses(api, {
+      ...this.#deps,
+      self: () => this.#self(),
+      timeSeries: this.#history,
+    });
   }
 
   now(): number {
@@ -84,7 +89,7 @@ export class ManagerPlatform implements ManagerAdditions {
     this.#history.start();
     this.#watchers = startAll([
       new ProblemWatch({ ...deps, journal: this.journal, problems: () => this.problems() }),
-      new Notifier({ ...deps, post: postMessage }),
+      new Notifier({ ...deps, self: () => this.#self(), post: postMessage }),
     ]);
   }
 
@@ -143,8 +148,12 @@ export class ManagerPlatform implements ManagerAdditions {
   /** Computes the cluster's problems from this manager's local store, without contacting the leader. */
   async problems(): Promise<Problem[]> {
     const view = this.#deps.store.view();
-    if (this.#deps.leaderAddress() === undefined) return [noLeaderProblem(view)];
+    if (this.#deps.leaderAddress() === undefined) return [noLeaderProblem(view, this.#self())];
     return await listProblems(view, this.#deps.clusterClock);
+  }
+
+  #self(): Peer | undefined {
+    return this.#deps.peers().find(({ nodeId }) => nodeId === this.#deps.nodeId);
   }
 
   #leader(): PlatformLeader | undefined {

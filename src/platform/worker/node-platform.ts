@@ -25,7 +25,7 @@ import { volumesPart } from "./volumes/volume-parts.ts";
 
 /** The platform's dependencies on the daemon, in addition to `WorkerCore`. */
 export interface NodePlatformDeps
-  extends Pick<ImageSharingDeps, "identity" | "addresses">,
+  extends Pick<ImageSharingDeps, "identity" | "addresses" | "alsoServe">,
     Pick<NodeMeterDeps, "dataFolders" | "ignoredStrains">,
     Pick<ExecRunnerDeps, "serveBuild"> {
   /** The HTTP proxies used to reach the backup repository. */
@@ -51,12 +51,14 @@ export function openNodePlatform(deps: WorkerCore & NodePlatformDeps): NodePlatf
   const volumeSource = new VolumeSource(volumeAgent, deps.clock);
   const sharing = new ImageSharing({
     ...deps,
-    alsoServe: (server) =>
+    alsoServe(server) {
+      deps.alsoServe(server);
       server.add(
         "VolumeSource",
         volumeSourceHandlers(() => volumeSource),
         volumeSourceRoles,
-      ),
+      );
+    },
   });
   const taskImages = sharing.tasks;
   const edge = openEdge(deps, deps.proxyHost);

@@ -42,6 +42,8 @@ export interface RaftNodeDeps {
   readonly snapshots: SnapshotStore;
   readonly transport: RaftTransport;
   readonly stateMachine: StateMachine;
+  /** The address at which a member is now. The default is its recorded address. See `RaftNode.refreshMembers`. */
+  readonly resolveAddress?: ((member: RaftMember) => string) | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -78,7 +80,10 @@ export interface RaftNodeStatus {
   readonly commit: number;
   readonly applied: number;
   readonly lastIndex: number;
+  /** With the addresses from `resolveAddress`. */
   readonly members: readonly RaftMember[];
+  /** With the addresses in the log. */
+  readonly recordedMembers: readonly RaftMember[];
   readonly voters: readonly number[];
   readonly learners: readonly number[];
   /** The replication progress of each member; empty on followers. */

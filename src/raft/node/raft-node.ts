@@ -182,7 +182,8 @@ export class RaftNode {
       commit: raw.commit,
       applied: this.#applied,
       lastIndex: this.#mirror.lastIndex(),
-      members,
+      members: members.map((member) => this.#resolved(member)),
+      recordedMembers: members,
       voters: confState.voters,
       learners: confState.learners,
       progress: raw.progress,
@@ -310,14 +311,14 @@ export class RaftNode {
     this.#applied = index;
     this.#raw.advanceApply(index);
     this.#log.info({ index, term }, "restored the state from a snapshot");
-    this.#reportMembers();
+    this.refreshMembers();
     this.#reads.applied(index);
     this.#loop.schedule();
   }
 
   #onMemberChange(change: MemberChange, index: number): void {
     this.#membership.apply(change, this.#raw.applyConfChange(change, index));
-    this.#reportMembers();
+    this.refreshMembers();
   }
 
   #tick(failover: LeaderFailover): void {
@@ -347,15 +348,22 @@ export class RaftNode {
 
   #leader(): KnownLeader {
     const { leaderId } = this.#leadership;
-    return { leaderId, address: this.#membership.get(leaderId)?.address };
+    const leader = this.#membership.get(leaderId);
+    return { leaderId, address: leader && this.#resolved(leader).address };
+  }
+
+  #resolved(member: RaftMember): RaftMember {
+    return { ...member, address: this.#deps.resolveAddress?.(member) ?? member.address };
   }
 
   #updateTransport(): void {
     const { raftId, peers = [] } = this.#options;
-    this.#deps.transport.setMembers(this.#membership.transportMembers(raftId, peers));
+    const members = this.#membership.transportMembers(raftId, peers);
+    this.#deps.transport.setMembers(members.map((member) => this.#resolved(member)));
   }
 
-  #reportMembers(): void {
+  /** Must also be called when `resolveAddress` gives another result. */
+  refreshMembers(): void {
     this.#updateTransport();
     this.#leadership.reportMembers(this.#membership.members);
   }

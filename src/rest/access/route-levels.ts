@@ -121,7 +121,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         ...["/nodes/{id}/update", "/tasks/{id}/exec", "/commit"],
         ...["/tasks/{id}/debug", "/tasks/{id}/forward", "/swarm/volumes/{name}/files"],
         ...["/build/prune", "/grpc", "/session"],
-        ...subpaths("/swarm", "init join leave update unlock backup restore repository"),
+        ...subpaths("/swarm", "init join reconnect leave update unlock backup restore repository"),
         ...subpaths("/swarm", "addresses acme acme/retry site-ca/rotate"),
         ...subpaths("/swarm/repository", "backup check list restore"),
         ...subpaths("/networks", "prune check {id}/connect {id}/disconnect"),

@@ -31,6 +31,7 @@ import { swarmAcmeRoutes } from "./swarm-acme.ts";
 import { swarmAddressRoutes } from "./swarm-addresses.ts";
 import { swarmBackupRoutes } from "./swarm-backup.ts";
 import { swarmCheckRoutes } from "./swarm-check.ts";
+import { swarmReconnectRoutes } from "./swarm-reconnect.ts";
 import { swarmRepositoryRoutes } from "./swarm-repository.ts";
 import { systemRoutes } from "./system.ts";
 import { taskRoutes } from "./tasks.ts";
@@ -52,6 +53,7 @@ export const allRoutes: readonly Route[] = [
   journalRoute,
   ...swarmRoutes,
   ...adoptionRoutes,
+  ...swarmReconnectRoutes,
   ...swarmBackupRoutes,
   ...swarmCheckRoutes,
   ...swarmAcmeRoutes,

@@ -2,7 +2,7 @@ import { backoffMs } from "../../base/async/backoff.ts";
 import { slowdownOf } from "../../base/async/slowdown.ts";
 import { sleep, type Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
-import { type Random, randomInteger } from "../../base/random.ts";
+import { type Random, randomSample } from "../../base/random.ts";
 import { type FindPathDeps, findPath } from "./find-path.ts";
 
 /** The interval between checks of a path that is suspect or relayed. */
@@ -109,7 +109,7 @@ export class Detours {
     const { managers, workers, random } = this.#deps;
     if (!managers().includes(manager)) return undefined;
     const others = managers().filter((other) => other !== manager && !this.#relays.has(other));
-    const relays = [...randomSample(others, random), ...randomSample(workers(), random)];
+    const relays = [others, workers()].flatMap((nodes) => randomSample(random, nodes, relaysMax));
     const current = { manager, relay: this.relayTo(manager) };
     if (relays.length === 0 && current.relay === undefined) return undefined;
     return (await findPath(current, relays, this.#stop.signal, this.#deps)).relay;
@@ -126,12 +126,4 @@ export class Detours {
     }
     for (const listener of this.#listeners) listener(manager);
   }
-}
-
-function randomSample(addresses: readonly string[], random: Random): string[] {
-  const rest = [...addresses];
-  const length = Math.min(relaysMax, rest.length);
-  return Array.from({ length }, () =>
-    rest.splice(randomInteger(random, 0, rest.length - 1), 1),
-  ).flat();
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { rmSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { getJson, nodeIdOf, nodesOf, swarmInfo } from "../../support/cluster/test-cluster.ts";
@@ -71,6 +71,30 @@ describe("a machine with a copy of a node's data root", function () {
       const nodes = await nodesOf(manager);
       return nodes.filter(({ Status }) => Status.State === "ready").length === 2;
     });
+  });
+
+  it("gets no worker if it is an outdated manager's, and stops when the original is back", async () => {
+    const root = join(copy.host.stateDir, "d");
+    await manager.stop();
+    rmSync(root, { recursive: true, force: true });
+    execFileSync("cp", ["-a", join(manager.host.stateDir, "d"), root]);
+    await manager.start();
+    for (let at = 0; at < 60; at += 1)
+      await call(manager, "POST", "/configs/create", { Name: `later${at}`, Data: "eA==" });
+    await createService(manager, "later", { replicas: "global" });
+    await untilTasks(manager, "later", 2);
+    await manager.stop();
+    await copy.start();
+    await until("the worker's warning", waitTimeoutMs, async () =>
+      readFileSync(worker.logFile, "utf8").includes("has an older state than this node"),
+    );
+    await manager.start();
+    await assertRefused(manager);
+    assert.equal(await containersOf(worker), 1);
+    await call(copy, "POST", "/swarm/leave?force=1");
+    await copy.stop();
+    await call(manager, "DELETE", "/services/later");
+    await until("no tasks", waitTimeoutMs, async () => (await containersOf(worker)) === 0);
   });
 
   it("is refused if it is a worker's, also while the original restarts", async () => {

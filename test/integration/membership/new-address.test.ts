@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
-import type { HostReportJson } from "../../../src/api/wire/host-report.ts";
 import { must } from "../../../src/base/assert.ts";
+import { MovingHosts } from "../../support/cluster/moving-hosts.ts";
 import {
   docker,
   getJson,
-  httpGet,
   nodesOf,
   pidsOf,
   TestCluster,
@@ -19,14 +18,15 @@ const image = {
 const waitMs = 40_000;
 
 describe("nodes that joined without --advertise-addr, and whose hosts get other addresses", function () {
-  this.timeout(120_000);
+  this.timeout(240_000);
   let cluster: TestCluster;
-  const ips = new Map<TestDaemon, string>();
+  let hosts: MovingHosts;
   const node = (at: number) => must(cluster.spares[at], "a node");
-  const ipOf = (daemon: TestDaemon) => ips.get(daemon) ?? daemon.host.ip;
+  const ipOf = (daemon: TestDaemon) => hosts.ipOf(daemon);
 
   before(async () => {
     cluster = await TestCluster.create({ managers: 0, spares: 3, images: [image] });
+    hosts = new MovingHosts(cluster.daemons);
     await docker(node(0), "swarm", "init", "--dispatcher-heartbeat", "20s");
     await Promise.all([join(node(1)), join(node(2))]);
     const create = "service create -d --no-resolve-image --name web --mode global -p 8080:80";
@@ -46,18 +46,23 @@ describe("nodes that joined without --advertise-addr, and whose hosts get other 
     assert.deepEqual(await tasks(), before);
   });
 
-  it("heal as the only manager, whose doctor says how the workers find it", async () => {
+  it("heal as the only manager, which tells its workers", async () => {
     await moveWhileStopped(node(0));
+    await hosts.untilFollowed([node(0), node(1), node(2)]);
+    await untilMeshWorks(node(0));
+  });
+
+  it("are told the manager's address by a new join, if all have moved", async () => {
+    await hosts.restartWith(cluster.spares, [[node(0)], [node(1)], [node(2)]]);
+    const advice = `run "skep swarm reconnect ${ipOf(node(0))}" as root there`;
     await until(
-      "the doctor's advice",
-      waitMs,
-      async () => {
-        const { Problems } = await getJson<HostReportJson>(node(0), "/system/doctor");
-        return Problems.some(({ Remedy }) => Remedy.includes("join-token worker"));
-      },
+      "the advice for a node that is down",
+      120_000,
+      async () => (await node(0).skep("status")).stdout.includes(advice),
       1000,
     );
     await Promise.all([join(node(1)), join(node(2))]);
+    await hosts.untilFollowed([node(0), node(1), node(2)]);
     await untilMeshWorks(node(0));
   });
 
@@ -70,7 +75,7 @@ describe("nodes that joined without --advertise-addr, and whose hosts get other 
       return managers.length === 3 && managers.includes(`${ip}:2377`);
     };
     await until("three managers", waitMs, reachable(ipOf(node(1))));
-    await move(node(2));
+    await hosts.move(node(2));
     await until("the manager at its new address", waitMs, reachable(ipOf(node(2))));
     await untilMeshWorks(node(2));
   });
@@ -80,27 +85,14 @@ describe("nodes that joined without --advertise-addr, and whose hosts get other 
     await docker(daemon, "swarm", "join", "--token", JoinTokens.Worker, `${ipOf(node(0))}:2377`);
   }
 
-  async function move(daemon: TestDaemon): Promise<void> {
-    const ip = daemon.host.ip.replace(/\d$/, "10$&");
-    await daemon.host.exec(["sh", "-ec", `ip -4 addr flush eth0; ip addr add ${ip}/24 dev eth0`]);
-    ips.set(daemon, ip);
-  }
-
   async function moveWhileStopped(daemon: TestDaemon): Promise<void> {
     await daemon.stop();
-    await move(daemon);
+    await hosts.move(daemon);
     await daemon.start();
   }
 
   /** Waits until the node's published port leads to the tasks of all nodes. */
   async function untilMeshWorks(daemon: TestDaemon): Promise<void> {
-    const seen = new Set<string>();
-    await until("the tasks of all nodes", waitMs, async () => {
-      await httpGet(daemon.host, `http://${ipOf(daemon)}:8080/`).then(
-        (name) => seen.add(name),
-        () => {},
-      );
-      return seen.size === 3;
-    });
+    await hosts.untilMeshReaches(3, daemon);
   }
 });

@@ -91,6 +91,11 @@ export class FakeBackend implements Backend {
         this.calls.push(`restore ${text} ${advertiseAddress} ${listenAddress}`);
         return { nodeId: "n1", clusterId: "c1", backupCreatedAt: "2026-01-02T03:04:05.000Z" };
       },
+      reconnectSwarm: async ({ remoteAddresses }) => ({
+        contacts: [],
+        silent: remoteAddresses,
+        isConnected: false,
+      }),
       unlockSwarm: async (key) => {
         if (key !== "SWMKEY-1-right") throw new ClusterError("INVALID_ARGUMENT", "invalid key");
         this.swarm = { ...this.swarm, state: "active", manager: true };

@@ -39,6 +39,8 @@ describe("the addresses of a node whose host has changed", () => {
   const [one, two] = ["eth0=10.0.0.1", "eth0=10.0.0.1 wg0=10.9.0.1"];
   const ofEarlierVersion = (links: string) =>
     redetectAddresses({ ...joined(one), origins: undefined }, host(links));
+  const given = (links: string) =>
+    redetectAddresses(joined(links, { advertise: "10.0.0.1" }), host(links));
   const [old, moved] = ["10.0.0.1:2377 10.0.0.1", "10.0.0.2:2377 10.0.0.2"];
   const cases: [name: string, node: StoredAddresses, links: string, want: string][] = [
     ["follow if they were detected", joined(one), "eth0=10.0.0.2", moved],
@@ -56,8 +58,16 @@ describe("the addresses of a node whose host has changed", () => {
       "10.0.0.2:2378 10.0.0.2",
     ],
     ["wait for a named VPN", joined(two, { advertise: "wg0" }), one, "10.9.0.1:2377 10.9.0.1"],
-    ["stay if they were given", joined(one, { advertise: "10.0.0.1" }), "eth0=10.0.0.2", old],
-    ["stay if the node listens on one", joined(one, { listen: "10.0.0.1" }), "eth0=10.0.0.2", old],
+    ["follow if a given one was alone on its interface", given(two), "eth0=10.0.0.2", moved],
+    ["stay if a given one had company", given("eth0=10.0.0.1,10.0.0.2"), "eth0=10.0.0.2", old],
+    ["stay if a given one has two successors", given(one), "eth0=10.0.0.2,10.0.0.3", old],
+    ["stay if a given one's interface is gone", given(one), "ens3=10.0.0.2", old],
+    [
+      "stay if the node listens on one",
+      redetectAddresses(joined(one, { listen: "10.0.0.1" }), host(one)),
+      "eth0=10.0.0.2",
+      old,
+    ],
     ["stay behind NAT", joined("eth0=10.5.0.1", { advertise: "10.0.0.1" }), "eth0=10.5.0.2", old],
     [
       "follow one by one",
@@ -71,7 +81,12 @@ describe("the addresses of a node whose host has changed", () => {
       "eth0=10.0.0.2",
       moved,
     ],
-    ["stay after an upgrade, if somebody chose", ofEarlierVersion(two), "eth0=10.0.0.2", old],
+    [
+      "stay after an upgrade, if somebody chose",
+      ofEarlierVersion("eth0=10.0.0.1,10.0.0.2"),
+      "eth0=10.0.0.2",
+      old,
+    ],
     ["stay after an upgrade behind NAT", ofEarlierVersion("eth0=10.5.0.1"), "eth0=10.0.0.2", old],
   ];
   for (const [name, node, links, want] of cases) {
@@ -84,42 +99,36 @@ describe("the addresses of a node whose host has changed", () => {
 
 describe("addressProblems", () => {
   const given = joined("eth0=10.0.0.1", { advertise: "10.0.0.1" });
+  const listening = joined("eth0=10.0.0.1", { listen: "10.0.0.1" });
   const moved = { ...joined("eth0=10.0.0.2"), movedFrom: "10.0.0.1:2377" };
-  const cases: [name: string, node: StoredAddresses, managers: string[], want: RegExp][] = [
-    ["are none behind NAT", joined("eth0=10.0.0.2", { advertise: "10.5.0.1" }), [], /^$/],
-    ["tell a worker to join again", given, [], /address again, or run "skep swarm leave/],
+  const cases: [name: string, node: StoredAddresses, managers: number, want: RegExp][] = [
+    ["are none behind NAT", joined("eth0=10.0.0.2", { advertise: "10.5.0.1" }), 0, /^$/],
+    ["ask for the new address", given, 2, /address again, or run "skep swarm reconnect --adv/],
     [
-      "tell one of three managers to be demoted first",
-      given,
-      ["10.0.0.1", "b", "c"],
-      /node demote n0/,
+      "ask for the new data path address",
+      joined("eth0=10.0.0.2 eth1=10.1.0.1", { advertise: "eth0", dataPath: "10.1.0.1" }),
+      0,
+      /reconnect --data-path-addr/,
     ],
-    ["tell the only manager to force a cluster", given, ["10.0.0.1"], /--force-new-cluster/],
-    [
-      "tell so one of two that has moved",
-      moved,
-      ["10.0.0.1", "b"],
-      /--advertise-addr 10.0.0.2:2377/,
-    ],
-    ["tell the workers of the only manager", moved, ["10.0.0.2"], /join-token worker/],
-    ["are none when the other managers have followed", moved, ["10.0.0.2", "b", "c"], /^$/],
+    ["tell a worker that listens on one address to join again", listening, 0, /"skep swarm leave/],
+    ["tell such a manager to be demoted first", listening, 3, /node demote n0/],
+    ["tell the only such manager to force a cluster", listening, 1, /--force-new-cluster/],
+    ["ask a node that has moved for the other addresses", moved, 2, /swarm reconnect ADDRESS/],
   ];
-  for (const [name, node, ips, want] of cases) {
-    it(name, () => {
-      const state: MemberState = {
-        ...node,
-        formatVersion: 1,
-        nodeId: "n0",
-        clusterId: "",
-        raftId: 0,
-        managers: [],
-      };
-      const managers = ips.map((ip, at) => ({ nodeId: `n${at}`, address: `${ip}:2377` }));
-      const { interfaces } = host("eth0=10.0.0.2");
-      const problems = addressProblems({ state, interfaces, managers, absentWorkers: ["w"] });
-      assert.match(problems.map(({ remedy }) => remedy).join(), want);
-    });
-  }
+  const remediesOf = (node: StoredAddresses, count: number, hasSession: boolean) => {
+    const identity = { formatVersion: 1, nodeId: "n0", clusterId: "" } as const;
+    const state: MemberState = { ...node, ...identity, raftId: count, managers: [] };
+    const managers = Array.from({ length: count }, (_, at) => ({ nodeId: `n${at}`, address: "" }));
+    const { interfaces } = host("eth0=10.0.0.2");
+    const problems = addressProblems({ state, interfaces, managers, hasSession });
+    return problems.map(({ remedy }) => remedy).join();
+  };
+  for (const [name, node, count, want] of cases)
+    it(name, () => assert.match(remediesOf(node, count, false), want));
+
+  it("are none when a node that has moved has a session", () => {
+    assert.equal(remediesOf(moved, 3, true), "");
+  });
 });
 
 describe("moveMember", () => {

@@ -1,6 +1,7 @@
 import type { Clock } from "../../../base/clock.ts";
 import { isClusterError } from "../../../base/errors.ts";
 import type { ListProblemsResponse } from "../../../gen/skep/ListProblemsResponse.ts";
+import type { Peer } from "../../../gen/skep/Peer.ts";
 import type { ControlApi } from "../../../manager/control/control-api.ts";
 import type { Store } from "../../../store/store.ts";
 import { listProblems } from "../health/problems/find-problems.ts";
@@ -15,6 +16,8 @@ interface LocalResponseDeps {
   readonly leaderAddress: () => string | undefined;
   /** How long this manager has been without a leader. */
   readonly leaderlessMs?: () => number;
+  /** This manager, at its advertised address. */
+  readonly self?: () => Peer | undefined;
   readonly timeSeries?: FrameTables;
   readonly clock: Clock;
 }
@@ -42,7 +45,7 @@ export function withLocalResponses(api: ControlApi, deps: LocalResponseDeps): Co
  * Handles a failed `listProblems` call. Reports an unreachable leader as a problem. If the leader is too old to
  * implement the call, computes the list from the local store.
  */
-function localProblemsFallback({ store, clock, leaderlessMs }: LocalResponseDeps) {
+function localProblemsFallback({ store, clock, leaderlessMs, self }: LocalResponseDeps) {
   return async (error: unknown): Promise<ListProblemsResponse> => {
     if (isClusterError(error, "UNIMPLEMENTED")) {
       return { problems: await listProblems(store.view(), clock) };
@@ -52,7 +55,7 @@ function localProblemsFallback({ store, clock, leaderlessMs }: LocalResponseDeps
     return {
       problems: withProblemTimes(
         store.view(),
-        [{ ...noLeaderProblem(store.view()), sinceMs }],
+        [{ ...noLeaderProblem(store.view(), self?.()), sinceMs }],
         clock.now(),
       ),
     };

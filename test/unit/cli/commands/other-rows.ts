@@ -149,6 +149,10 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
       "--ca-key": [{ args: ["--ca-key=x"], want: /--ca-key requires --ca-cert/, exitCode: 1 }],
     },
   },
+  "swarm reconnect": {
+    rest: [],
+    rows: { "--advertise-addr": address, "--data-path-addr": address },
+  },
   "swarm join": {
     rest: ["--token", `SWMTKN-1-${"a".repeat(50)}-${"b".repeat(25)}`, "10.0.0.1:2377"],
     rows: {

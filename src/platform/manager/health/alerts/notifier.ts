@@ -1,5 +1,6 @@
 import { backoffMs } from "../../../../base/async/backoff.ts";
 import { sleep } from "../../../../base/clock.ts";
+import type { Peer } from "../../../../gen/skep/Peer.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { Webhook } from "../../../../gen/skep/Webhook.ts";
 import { durationMs, toTimestamp } from "../../../../model/time.ts";
@@ -27,6 +28,8 @@ const retryMsMax = 300_000;
 export interface NotifierDeps extends HeartbeatDeps {
   readonly nodeId: string;
   readonly hasLeader: () => boolean;
+  /** This manager, at its advertised address. */
+  readonly self?: () => Peer | undefined;
   readonly post: typeof postMessage;
 }
 
@@ -108,7 +111,11 @@ export class Notifier {
     if (webhook === undefined) return;
     const localProblems = hasLeader()
       ? []
-      : withProblemTimes(store.view(), [noLeaderProblem(store.view())], clock.now());
+      : withProblemTimes(
+          store.view(),
+          [noLeaderProblem(store.view(), this.#deps.self?.())],
+          clock.now(),
+        );
     const problems = localProblems.map((problem) => ({
       ...problem,
       sinceMs: clock.now() - (this.#noLeaderAlert.observations.get(problem.id)?.presentMs ?? 0),

@@ -1,5 +1,6 @@
 import { elapsedInWords } from "../../../../base/elapsed.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
+import type { Peer } from "../../../../gen/skep/Peer.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import { defaultSwarmPort } from "../../../../model/defaults.ts";
 import { diskFaultIn, isDiskShortage, shortagesOf } from "../../../../model/pressure.ts";
@@ -7,6 +8,7 @@ import { isUpOn } from "../../../../model/unreachable.ts";
 import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import { nodeListText } from "../../../../model/volumes/volume-notes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { movedManagersAdvice, ownAddressAdvice } from "./address-changes.ts";
 import { escalateIf } from "./levels.ts";
 import { nodeSubject, problemOf, swarmSubject } from "./problem.ts";
 
@@ -28,7 +30,7 @@ export function nodeProblems(view: StoreView, node: Node): Problem[] {
     const advice = node.status.hostAnswers
       ? `; its host still answers, ${describeTaskReachability(view, node)}: run "systemctl restart skepd" there, and check that it reaches the managers' port, usually ${defaultSwarmPort}/tcp${jobAdvice}`
       : "";
-    return [problemOf(subject, "node-down", text + advice)];
+    return [problemOf(subject, "node-down", text + (movedManagersAdvice(view) || advice))];
   }
   const fault = diskFaultIn(shortagesOf(node));
   if (fault !== undefined) {
@@ -67,12 +69,17 @@ export function quorumProblems(view: StoreView): Problem[] {
   return [problemOf(swarmSubject, "quorum", text)];
 }
 
-/** The only problem that a manager without a leader reports, because the rest of its state may be stale. */
-export function noLeaderProblem(view: StoreView): Problem {
+/**
+ * The only problem that a manager without a leader reports, because the rest of its state may be stale. `self` is that
+ * manager, at its advertised address.
+ */
+export function noLeaderProblem(view: StoreView, self?: Peer): Problem {
   const voters = votersOf(view);
+  const addressAdvice = ownAddressAdvice(view, self);
+  const start = addressAdvice ? `${addressAdvice}. Otherwise start` : "Start";
   const need =
     voters.length > 1
-      ? `${majorityOf(voters)} of the managers ${namesOf(voters)} must run and reach each other. Start the missing ones; if they are lost for good, run "skep swarm init --force-new-cluster" as root on one that is left`
+      ? `${majorityOf(voters)} of the managers ${namesOf(voters)} must run and reach each other. ${start} the missing ones; if they are lost for good, run "skep swarm init --force-new-cluster" as root on one that is left`
       : 'its manager cannot write or is still starting; run "skep system doctor" there';
   const text = `the swarm has no leader, so nothing is changed or rescheduled: ${need}`;
   return problemOf(swarmSubject, "no-leader", text);

@@ -1,0 +1,37 @@
+import type { Command } from "commander";
+import type { OpenSession, Session } from "../session.ts";
+
+interface ReconnectFlags {
+  advertiseAddr?: string;
+  dataPathAddr?: string;
+}
+
+/** Adds `skep swarm reconnect` */
+export function addReconnectCommand(swarm: Command, open: OpenSession): void {
+  swarm
+    .command("reconnect")
+    .description("Tell this node the new addresses of other nodes, or its own")
+    .argument("[host[:port]...]", "current address of a manager or worker")
+    .option("--advertise-addr <address>", "new address of this node: ip|interface[:port]")
+    .option("--data-path-addr <address>", "new address for container traffic: ip|interface")
+    .action(async (remotes: string[], flags: ReconnectFlags) => reconnect(open(), remotes, flags));
+}
+
+async function reconnect(
+  session: Session,
+  remotes: string[],
+  { advertiseAddr = "", dataPathAddr = "" }: ReconnectFlags,
+): Promise<void> {
+  const { Nodes, Silent, Connected } = await session.client.swarm.reconnect(
+    { RemoteAddrs: remotes, AdvertiseAddr: advertiseAddr, DataPathAddr: dataPathAddr },
+    { onWarning: session.warn },
+  );
+  for (const { NodeID, Role, Addr } of Nodes) session.print(`Found ${Role} ${NodeID} at ${Addr}.`);
+  for (const address of Silent) session.warn(`no other node of this swarm answers at ${address}`);
+  if (Connected) session.print("This node is connected to the leader.");
+  else {
+    session.warn(
+      "this node has no leader yet: more than half of the managers must run and know each other's addresses; start the missing ones, or give their addresses to this command",
+    );
+  }
+}

@@ -1,0 +1,81 @@
+import { networkInterfaces } from "node:os";
+import { type Clock, sleep } from "../../base/clock.ts";
+import { ClusterError, failedPrecondition, invalidArgument } from "../../base/errors.ts";
+import { formatHostPort, splitHostPort } from "../../base/ip.ts";
+import { defaultSwarmPort, workerImagePort } from "../../model/defaults.ts";
+import type { ReconnectOptions, ReconnectResult } from "../../rest/backend/swarm-reconnect.ts";
+import { originsOf, type StoredAddresses } from "../config/address-origins.ts";
+import { chooseAddresses, type Interfaces, isWildcard } from "../config/addresses.ts";
+import { forcedAddresses } from "./force-new-cluster.ts";
+import { lockedError } from "./membership-errors.ts";
+import type { NodeRunner } from "./node-runner.ts";
+
+/** The time for an election and a new session, including the leader's check for a clone. */
+const sessionWaitMs = 15_000;
+const pollMs = 100;
+
+/**
+ * Gives a node a new advertised address, or the addresses of other nodes, and waits a while for its session. Throws
+ * UNAVAILABLE if no node of the swarm answers at any of the addresses.
+ */
+export async function reconnect(
+  node: NodeRunner,
+  { remoteAddresses, advertiseAddress, dataPathAddress }: ReconnectOptions,
+  { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
+): Promise<ReconnectResult> {
+  if (node.isLocked) throw lockedError();
+  if (node.refusal !== "") throw failedPrecondition(node.refusal);
+  const targets = new Map(remoteAddresses.map((text) => [text, withNodePorts(text)]));
+  const requested = { advertiseAddress, dataPathAddress };
+  const moved =
+    advertiseAddress || dataPathAddress
+      ? movedAddresses(node.state, requested, networkInterfaces())
+      : undefined;
+  const contacts = await node.contact([...targets.values()].flat());
+  const silent = [...targets].flatMap(([text, addresses]) =>
+    contacts.some(({ address }) => addresses.includes(address)) ? [] : text,
+  );
+  if (targets.size > 0 && contacts.length === 0) {
+    const text = `no other node of this swarm answers at ${silent.join(", ")}: check the address, that skepd runs there and is unlocked, and that firewalls allow ${defaultSwarmPort}/tcp to a manager and ${workerImagePort}/tcp to a worker`;
+    throw new ClusterError("UNAVAILABLE", text);
+  }
+  if (moved !== undefined) await node.moveTo(moved);
+  const isConnected = () => node.worker()?.hasSession === true;
+  const untilMs = clock.monotonic() + sessionWaitMs;
+  while (!isConnected() && clock.monotonic() < untilMs) await sleep(clock, pollMs, signal);
+  return { contacts, silent, isConnected: isConnected() };
+}
+
+/** The node's addresses after a user has given new ones. Throws INVALID_ARGUMENT if it cannot use them. */
+export function movedAddresses(
+  state: StoredAddresses,
+  given: Pick<ReconnectOptions, "advertiseAddress" | "dataPathAddress">,
+  interfaces: Interfaces,
+): StoredAddresses {
+  const requested = forcedAddresses(state, { ...given, listenAddress: "" });
+  const chosen = chooseAddresses(requested, interfaces);
+  const listenIp = splitHostPort(state.listenAddress, 0).host;
+  const isMoving = chosen.advertiseAddress !== state.advertiseAddress;
+  if (isMoving && !isWildcard(listenIp) && state.origins?.advertise !== undefined) {
+    throw invalidArgument(
+      `this node listens only on ${listenIp}, so it cannot advertise another address: give the host that address again, or run "skep system doctor" for the alternative`,
+    );
+  }
+  const origins = originsOf(requested, chosen, interfaces);
+  // An address that was not given keeps following its interface.
+  const keepsDataPath = given.dataPathAddress === "" && requested.dataPath !== "";
+  return {
+    ...chosen,
+    origins: {
+      advertise: given.advertiseAddress === "" ? state.origins?.advertise : origins.advertise,
+      dataPath: keepsDataPath ? state.origins?.dataPath : origins.dataPath,
+    },
+  };
+}
+
+/** Without a port, a host may be a manager or a worker. Throws INVALID_ARGUMENT for a malformed address. */
+function withNodePorts(text: string): string[] {
+  const { host, port } = splitHostPort(text, 0);
+  const ports = port === 0 ? [defaultSwarmPort, workerImagePort] : [port];
+  return ports.map((each) => formatHostPort(host, each));
+}

@@ -1,0 +1,32 @@
+import { splitHostPort } from "../../../../base/ip.ts";
+import type { Peer } from "../../../../gen/skep/Peer.ts";
+import { defaultSwarmPort } from "../../../../model/defaults.ts";
+import { hostnameOf } from "../../../../model/volumes/copies.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+
+/** Advice for a manager without a leader whose advertised address is not the recorded one; otherwise undefined. */
+export function ownAddressAdvice(view: StoreView, self: Peer | undefined): string | undefined {
+  const node = self && view.get("node", self.nodeId);
+  const recorded = node?.managerStatus?.addr ?? "";
+  if (!self || !node || recorded === "" || recorded === self.address) return undefined;
+  const [from, to] = [recorded, self.address].map(withoutDefaultPort);
+  return `The address of ${hostnameOf(node)} has changed from ${from} to ${to}. If the others run, but have new addresses too, run "skep swarm reconnect ${to}" as root on each`;
+}
+
+/** Advice for a node that is down while all connected managers have new addresses; otherwise "". */
+export function movedManagersAdvice(view: StoreView): string {
+  const managers = [...view.all("node")].filter(
+    ({ managerStatus, status }) => managerStatus !== null && status?.state !== "DOWN",
+  );
+  const [first] = managers;
+  if (first === undefined || managers.some(({ description }) => !description?.movedFrom)) return "";
+  const addresses = [first.description?.movedFrom ?? "", first.managerStatus?.addr ?? ""];
+  if (addresses.includes("")) return "";
+  const [from, to] = addresses.map(withoutDefaultPort);
+  return `. The address of manager ${hostnameOf(first)} has changed from ${from} to ${to}. If the node runs, but has a new address too, run "skep swarm reconnect ${to}" as root there`;
+}
+
+function withoutDefaultPort(address: string): string {
+  const { host, port } = splitHostPort(address, defaultSwarmPort);
+  return port === defaultSwarmPort ? host : address;
+}
