@@ -93,6 +93,13 @@ describe("integration: containers on a host with only IPv6", function () {
     await answers(pidOf("on-own"), `${node}:8080`, "old");
   });
 
+  it("still sends IPv6 clients straight to a task on a network with IPv6", async () => {
+    await skep(daemon, "network", "create", "--ipv6", "dual-wide");
+    await startTask("dual-task", "--network=dual-wide", "-p", "published=8082,target=80,mode=host");
+    await answers(pidOf("dual-task"), remotePage, node);
+    await answers(router, `${node}:8082/cgi-bin/peer`, `[${globalAddress(router)}]`);
+  });
+
   it("follows a container to another network", async () => {
     await start("moving", "bridge");
     await docker(daemon, "network", "connect", "own", "moving");
@@ -119,11 +126,23 @@ describe("integration: containers on a host with only IPv6", function () {
     for (const name of ["on-own", "old-task"]) {
       const target = `[${await outboundAddressOf(name)}]`;
       // The host itself reaches the server, which shows that it listens there.
-      await answers(daemon.host, `${target}/cgi-bin/peer`, node);
+      await answers(daemon.host, target, name);
       const clients = [router, pidOf("on-bridge"), pidOf("on-dual"), pidOf("new-task")];
       const closed = await Promise.all(clients.map((client) => isClosed(client, target)));
       assert.deepEqual(closed, [true, true, true, true], name);
     }
+  });
+
+  it("marks what containers send to a VXLAN port with a source port that all nodes refuse", async () => {
+    // One process is the server on the router and the client in the container, so neither has to wait for the other.
+    const script = `import ctypes, os, socket
+socket.setdefaulttimeout(30)
+receiver = socket.socket(socket.AF_INET6, socket.SOCK_DGRAM)
+receiver.bind(("${remoteAddress}", 4789))
+assert ctypes.CDLL(None).setns(os.open("/proc/${pidOf("old-task")}/ns/net", os.O_RDONLY), 0) == 0
+socket.socket(socket.AF_INET6, socket.SOCK_DGRAM).sendto(b"hello", ("${remoteAddress}", 4789))
+print(receiver.recvfrom(99)[1][1] < 1024)`;
+    assert.equal(await router.exec(["python3", "-c", script]), "True\n");
   });
 
   it("restores its rules after a flush", async () => {
