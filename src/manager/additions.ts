@@ -20,6 +20,8 @@ import type { UpdateGates } from "./orchestrator/update-gate.ts";
 export interface CoreManager extends ControlDeps {
   /** A wall clock that never runs backwards, even across leader changes. */
   readonly clusterClock: Clock;
+  /** See `Leadership.restartAround`. */
+  readonly restartLeaderAround: <T>(work: () => Promise<T>) => Promise<T>;
   readonly isLeader: () => boolean;
   readonly leaderAddress: () => string | undefined;
   /** How long this manager has been without a leader. */

@@ -39,7 +39,8 @@ export function advanceTimeAnchor(
  * The wall clock for everything that leaders write into the state and compare with it. `now` is never earlier than any
  * time in the replicated state, even if a former leader's clock was minutes ahead. So later changes have later times,
  * and delays such as a restart delay last as long as configured. The lead over the wall clock decreases slowly. If a
- * former leader's clock was behind, time jumps forward once, and current delays end early.
+ * former leader's clock was behind, time jumps forward once, and current delays end early. Only `Store.resetClock` sets
+ * this clock back.
  */
 export class ClusterClock implements Clock {
   readonly #clock: Clock;
@@ -50,7 +51,11 @@ export class ClusterClock implements Clock {
   }
 
   /** Observes the times of all changes in the store. */
-  follow(store: Pick<Store, "subscribe">): void {
+  follow(store: Pick<Store, "subscribe" | "onReset">): void {
+    // The events of the new state follow, and after a reset of the clock they have earlier times.
+    store.onReset(() => {
+      this.#anchor = { ms: 0, atMonotonicMs: 0 };
+    });
     store.subscribe((events) => this.#observe(events));
   }
 

@@ -109,6 +109,14 @@ export class Leadership<Added extends LeaderAdditions = LeaderAdditions> {
     await this.#transitionQueue;
   }
 
+  /** Runs `work` while the leader's loops are stopped. They then start again, without their in-memory state. */
+  async restartAround<T>(work: () => Promise<T>): Promise<T> {
+    const term = this.#term;
+    const result = this.#transitionQueue.then(() => this.#stopLeading()).then(work);
+    this.#transitionQueue = Promise.allSettled([result]).then(() => this.#transition(term));
+    return await result;
+  }
+
   async #waitUntilStarted(): Promise<void> {
     const { raft, clock } = this.#deps;
     const endMs = clock.monotonic() + startWait.maxMs;

@@ -84,6 +84,7 @@ export class Manager<Platform extends ManagerAdditions = ManagerAdditions> {
       clusterClock,
       readBarrier: () => this.#readBarrier(),
       probeCommands: () => this.#leadership?.dispatcher?.probeCommands,
+      restartLeaderAround: (work) => this.#leadership?.restartAround(work) ?? work(),
       isLeader: () => this.isLeader(),
       leaderAddress: () => this.leaderAddress(),
       leaderlessMs: () => this.#raft?.status().leaderlessMs ?? 0,

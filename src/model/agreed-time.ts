@@ -11,9 +11,16 @@ interface ClusterView {
 /** Clocks that differ by no more than this agree. */
 export const clockToleranceMs = 5 * 60_000;
 
-/** A time that has certainly passed, for deciding what to delete. It lags by up to an hour, and is 0 at first. */
+/** A larger step of the agreed time is not accepted at once. */
+export const forwardStepMinMs = 86_400_000;
+
+/**
+ * A time that has certainly passed, for deciding what to delete. It is 0 at first, and usually lags by up to an hour.
+ * After a large forward step it stands still for a week.
+ */
 export function confirmedMs(view: ClusterView): number {
-  return timestampMs(view.cluster()?.agreedTime?.at);
+  const { at, forwardStep } = view.cluster()?.agreedTime ?? {};
+  return Math.min(timestampMs(at), timestampMs(forwardStep?.before ?? at));
 }
 
 /**

@@ -1,11 +1,14 @@
 import { setImmediate } from "node:timers/promises";
+import type { ClockReset } from "../gen/skep/ClockReset.ts";
 import type { Meta } from "../gen/skep/Meta.ts";
 import type { Timestamp } from "../gen/skep/Timestamp.ts";
 import { toTimestamp } from "../model/time.ts";
 import { checkChanges } from "./check-changes.ts";
+import { timeAfterReset } from "./clock-reset.ts";
 import { deepFreeze } from "./deep-freeze.ts";
 import { detachBytes } from "./detach-bytes.ts";
 import { LiveView } from "./live-view.ts";
+import { timeMapper } from "./map-times.ts";
 import { type ObjectOf, type StoreEvent, type TableName, tableNames } from "./objects.ts";
 import { asWhole } from "./release-patch.ts";
 import { addStoredSpecs } from "./revision-specs.ts";
@@ -74,7 +77,8 @@ export class StoreStateMachine {
   apply(entry: { readonly index: number; readonly data: Uint8Array }): number {
     this.#index = entry.index;
     if (entry.data.length === 0) return entry.index;
-    const { changes, proposedAtMs, trueAtMs = proposedAtMs } = decodeEntry(entry.data, this.codec);
+    const decoded = decodeEntry(entry.data, this.codec);
+    const { changes, proposedAtMs, trueAtMs = proposedAtMs, clockReset } = decoded;
     this.#lastTime = { proposedAtMs, aheadMs: proposedAtMs - trueAtMs };
     checkChanges(this.#tables, changes);
     // All objects of the entry share one version and time.
@@ -84,6 +88,7 @@ export class StoreStateMachine {
       this.#make(addStoredSpecs(asWhole(change, view), view), stamp),
     );
     this.#listener.onEvents(events, entry.index, false);
+    if (clockReset) this.#resetClock(proposedAtMs, clockReset);
     return entry.index;
   }
 
@@ -119,6 +124,21 @@ export class StoreStateMachine {
       this.#listener.onEvents(events, index, true);
       await setImmediate();
     }
+  }
+
+  /** Objects keep their versions, and listeners see a replaced state, since nothing has happened to the objects. */
+  #resetClock(fromMs: number, clockReset: ClockReset): void {
+    const reset = { ...clockReset, fromMs };
+    const mapTimes = timeMapper((ms, kind) => timeAfterReset(ms, kind, reset));
+    const [replaced, tables] = [this.view(), createTables()];
+    for (const table of tableNames) {
+      for (const object of replaced.all(table))
+        tableOf(tables, table).put(deepFreeze(mapTimes(table, object)));
+    }
+    this.#tables = tables;
+    this.#listener.onReset(replaced);
+    for (const events of slicesOf(createEvents(tables)))
+      this.#listener.onEvents(events, this.#index, true);
   }
 
   #make(change: StoreChange, { version, now }: Stamp): StoreEvent {

@@ -1,4 +1,6 @@
 import { ClusterError } from "../base/errors.ts";
+import type { ClockReset } from "../gen/skep/ClockReset.ts";
+import { messageCodec } from "../rpc/load-proto.ts";
 import { objectField, tableOfField } from "./object-codecs.ts";
 import type { ObjectOf, TableName } from "./objects.ts";
 import { SharingCodec } from "./sharing-codec.ts";
@@ -17,8 +19,16 @@ export type StoreChange = {
 
 const kinds = ["create", "update", "remove"] as const; // in the order of StoreActionKind
 /** Field numbers of `StoreEntry` and `StoreAction` (store.proto). */
-const fields = { actions: 1, proposedAtMs: 2, trueAtMs: 3, kind: 1, expectedIndex: 2 } as const;
+const fields = {
+  actions: 1,
+  proposedAtMs: 2,
+  trueAtMs: 3,
+  clockReset: 4,
+  kind: 1,
+  expectedIndex: 2,
+} as const;
 const sameTimeMs = 1_000;
+const resetCodec = messageCodec<ClockReset, ClockReset>("ClockReset");
 
 /** Encodes changes as a `StoreEntry`, the data of a raft entry. */
 export function encodeEntry(
@@ -26,12 +36,14 @@ export function encodeEntry(
   proposedAtMs: number,
   codec: SharingCodec = new SharingCodec(),
   trueAtMs = proposedAtMs,
+  clockReset?: ClockReset,
 ): Buffer {
   const parts = changes.flatMap((change) =>
     bytesField(fields.actions, encodeAction(change, codec)),
   );
   if (Math.abs(trueAtMs - proposedAtMs) > sameTimeMs)
     parts.push(numberField(fields.trueAtMs, Math.floor(trueAtMs)));
+  if (clockReset) parts.push(...bytesField(fields.clockReset, resetCodec.encode(clockReset)));
   return Buffer.concat([...parts, numberField(fields.proposedAtMs, Math.floor(proposedAtMs))]);
 }
 
@@ -43,21 +55,29 @@ export function decodeEntry(
   readonly changes: readonly StoreChange[];
   readonly proposedAtMs: number;
   readonly trueAtMs?: number;
+  readonly clockReset?: ClockReset;
 } {
   const changes: StoreChange[] = [];
   let proposedAtMs = 0;
   let trueAtMs = 0;
+  let clockReset: ClockReset | undefined;
   try {
     const reader = new FieldReader(data);
     while (reader.next()) {
       if (reader.field === fields.actions) changes.push(decodeAction(reader.content(), codec));
       else if (reader.field === fields.proposedAtMs) proposedAtMs = reader.value;
       else if (reader.field === fields.trueAtMs) trueAtMs = reader.value;
+      else if (reader.field === fields.clockReset) clockReset = resetCodec.decode(reader.content());
     }
   } catch (error) {
     throw new ClusterError("INTERNAL", "the log entry is not a store entry", { cause: error });
   }
-  return { changes, proposedAtMs, ...(trueAtMs > 0 && { trueAtMs }) };
+  return {
+    changes,
+    proposedAtMs,
+    ...(trueAtMs > 0 && { trueAtMs }),
+    ...(clockReset && { clockReset }),
+  };
 }
 
 function encodeAction(change: StoreChange, codec: SharingCodec): Buffer {

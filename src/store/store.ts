@@ -1,8 +1,9 @@
 import { KeyedMutex } from "../base/async/keyed-mutex.ts";
 import type { Clock } from "../base/clock.ts";
-import { isClusterError } from "../base/errors.ts";
+import { ClusterError, isClusterError } from "../base/errors.ts";
 import type { Logger } from "../base/log.ts";
 import { noStopwatch, type Stopwatch } from "../base/meter.ts";
+import type { ClockReset } from "../gen/skep/ClockReset.ts";
 import type { StoreEvent } from "./objects.ts";
 import { asPatch } from "./release-patch.ts";
 import { omitStoredSpecs } from "./revision-specs.ts";
@@ -62,6 +63,8 @@ export class Store {
   #unknown = 0;
   #resolved = 0;
   #proposing = 0;
+  /** Resolves when the pending reset of the clock has been applied or has failed. */
+  #resetting: Promise<unknown> | undefined;
 
   constructor(deps: StoreDeps) {
     this.#deps = deps;
@@ -94,6 +97,19 @@ export class Store {
     const changes = tx.changes();
     if (changes.length === 0) return;
     await this.#propose(this.#encode(changes));
+  }
+
+  /**
+   * Like `commit`, and the same entry then sets the cluster clock back (see `clock-reset.ts`). Proposals that are made
+   * meanwhile have the old time, so they fail with OUT_OF_DATE.
+   */
+  async resetClock(tx: Pick<OverlayTransaction, "changes">, reset: ClockReset): Promise<void> {
+    const proposal = this.#propose(this.#encode(tx.changes(), reset));
+    this.#resetting ??= Promise.allSettled([proposal]).then(() => {
+      this.#resetting = undefined;
+    });
+    await this.#resetting;
+    await proposal;
   }
 
   /**
@@ -150,8 +166,8 @@ export class Store {
   }
 
   /**
-   * Calls the listener when a snapshot has replaced the whole state, before the events of its objects. Returns a
-   * function that unsubscribes.
+   * Calls the listener when a snapshot or a reset of the clock has replaced the whole state, before the events of its
+   * objects. Returns a function that unsubscribes.
    */
   onReset(listener: ResetListener): () => void {
     this.#resetListeners.add(listener);
@@ -201,6 +217,10 @@ export class Store {
 
   async #propose(data: Buffer): Promise<void> {
     const { stopwatch = noStopwatch, proposer } = this.#deps;
+    if (this.#resetting !== undefined) {
+      await this.#resetting;
+      throw new ClusterError("OUT_OF_DATE", "the swarm's clock was being reset: try again");
+    }
     const unknownBefore = this.#unknown;
     this.#proposing += 1;
     try {
@@ -214,7 +234,7 @@ export class Store {
     }
   }
 
-  #encode(changes: readonly StoreChange[]): Buffer {
+  #encode(changes: readonly StoreChange[], clockReset?: ClockReset): Buffer {
     const view = this.view();
     const logged = changes.map((change) => omitStoredSpecs(asPatch(change, view), view));
     return encodeEntry(
@@ -222,6 +242,7 @@ export class Store {
       this.#deps.clock.now(),
       this.stateMachine.codec,
       this.#deps.trueNow?.(),
+      clockReset,
     );
   }
 

@@ -15,6 +15,8 @@ type Rule = { readonly feature: Feature } | { readonly ifLost: string };
 
 /** The fields and enum values that were added after 0.5.0. The rule of a field covers the new messages below it. */
 const rules: Record<string, Rule> = {
+  "AgreedTime.forwardStep": { ifLost: "a step of all clocks is accepted at once, as with 0.7.0" },
+  "StoreEntry.clockReset": { feature: "clock-reset" },
   "Cluster.frequentElections": { ifLost: "the problem is shown again after further elections" },
   "Cluster.problemTimes": { ifLost: "the problems count as new" },
   "Cluster.silences": { ifLost: "the silenced problems send alerts" },

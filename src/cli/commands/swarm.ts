@@ -24,6 +24,7 @@ import {
 } from "../swarm/swarm-networks.ts";
 import { addReconnectCommand } from "../swarm/swarm-reconnect.ts";
 import { addRepositoryCommands } from "../swarm/swarm-repository.ts";
+import { addResetClockCommand } from "../swarm/swarm-reset-clock.ts";
 import {
   type AddressFlags,
   addRestoreCommand,
@@ -176,6 +177,7 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
   addRepositoryCommands(swarm, open);
   addWebhookCommands(swarm, open);
   addSilenceCommands(swarm, open);
+  addResetClockCommand(swarm, open);
   swarm
     .command("leave")
     .description("Leave the swarm")

@@ -1,4 +1,5 @@
 import type { WhoAmIJson } from "../../api/wire/access.ts";
+import type { ClockResetJson } from "../../api/wire/clock-reset.ts";
 import type * as volume from "../../api/wire/cluster-volume.ts";
 import type { IdJson } from "../../api/wire/common.ts";
 import type { ConfigJson } from "../../api/wire/config.ts";
@@ -85,6 +86,8 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     problems: this.at("/swarm/problems").get<problem.ProblemsJson>,
     silence: this.at("/swarm/silence").send<problem.ProblemsJson, problem.SilenceSpecJson>,
     unsilence: this.at("/swarm/unsilence").send<problem.ProblemsJson, problem.SilenceSpecJson>,
+    planClockReset: this.at("/swarm/clock-reset").get<ClockResetJson>,
+    resetClock: this.at("/swarm/clock-reset").post<ClockResetJson>,
     journal: this.at("/swarm/journal").get<JournalJson, JournalQuery>,
     check: this.at("/swarm/check").get<SwarmCheckJson, SwarmCheckQuery>,
     metrics: this.at("/swarm/metrics").get<ClusterMetricsJson, MetricsQuery>,

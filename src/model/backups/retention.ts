@@ -1,3 +1,5 @@
+import { forwardStepMinMs } from "../agreed-time.ts";
+
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
 
@@ -50,18 +52,43 @@ export function expiredBackups<T extends { readonly timeMs: number }>(
 ): T[] {
   const newestFirst = backups.toReversed();
   const retained = new Set(newestFirst.slice(0, 1));
+  const misdated = misdatedAmong(backups, confirmedMs);
   for (const [period, count] of retention) {
     const recentFromMs = confirmedMs - keepAllWindowMs(period, count);
-    const seen = new Set<number>();
+    const used = new Set<number>();
     for (const [index, backup] of newestFirst.entries()) {
       const bucket = periods[period](backup.timeMs, index);
-      const isNewestOfPeriod = !seen.has(bucket);
-      if (isNewestOfPeriod && seen.size < count) retained.add(backup);
+      const newer = newestFirst[index - 1];
+      // After a clock was set back, a period occurs twice, and has a newest backup each time.
+      const isNewestOfPeriod =
+        newer === undefined ||
+        periods[period](newer.timeMs, index - 1) !== bucket ||
+        newer.timeMs < backup.timeMs - forwardStepMinMs;
+      if (isNewestOfPeriod && (used.size < count || used.has(bucket))) {
+        retained.add(backup);
+        // A wrong date must not use up a period, which would displace the oldest backup.
+        if (period === "last" || !misdated.has(backup)) used.add(bucket);
+      }
       if (period !== "last" && backup.timeMs >= recentFromMs) retained.add(backup);
-      seen.add(bucket);
     }
   }
   return backups.filter((backup) => !retained.has(backup));
+}
+
+// The backups whose date is not confirmed yet, or is far before the date of an earlier backup.
+function misdatedAmong<T extends { readonly timeMs: number }>(
+  backups: readonly T[],
+  confirmedMs: number,
+): Set<T> {
+  const misdated = new Set<T>();
+  let latestMs = 0;
+  for (const backup of backups) {
+    const { timeMs } = backup;
+    if (timeMs > confirmedMs + forwardStepMinMs || timeMs < latestMs - forwardStepMinMs)
+      misdated.add(backup);
+    else latestMs = Math.max(latestMs, timeMs);
+  }
+  return misdated;
 }
 
 // "hourly=6" asks for six hours of history, so the window is capped at six hours.

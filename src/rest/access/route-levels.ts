@@ -107,6 +107,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
     {
       GET: [
         "/swarm/check",
+        "/swarm/clock-reset",
         ...["/swarm", "/swarm/unlockkey", "/swarm/paths", "/system/doctor", "/exec/{id}/json"],
         ...subpaths("/containers/{id}", "archive export changes attach/ws"),
         ...subpaths("/images", "get {name*}/get"),
@@ -135,7 +136,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         "/swarm/adopt",
         ...subpaths("/swarm/users/{name}", "create update"),
         "/system/prune",
-        ...subpaths("/swarm", "silence unsilence webhook webhook/test"),
+        ...subpaths("/swarm", "silence unsilence webhook webhook/test clock-reset"),
       ],
       DELETE: [
         "/swarm/acme",

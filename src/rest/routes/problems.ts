@@ -1,5 +1,7 @@
+import type { ClockResetJson } from "../../api/wire/clock-reset.ts";
 import { must } from "../../base/assert.ts";
 import { isClusterError } from "../../base/errors.ts";
+import type { ClockResetPlan } from "../../gen/skep/ClockResetPlan.ts";
 import type { WebhookResponse } from "../../gen/skep/WebhookResponse.ts";
 import { readJson } from "../http/body.ts";
 import { badRequest, clusterErrorToHttp, HttpError, notFound } from "../http/http-error.ts";
@@ -12,13 +14,15 @@ import {
   webhookJson,
 } from "../translate/cluster/problem.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
-import { readDuration } from "../translate/fields/time.ts";
+import { millisJson, readDuration } from "../translate/fields/time.ts";
 
-/** The swarm's problems and webhook, and the failures of services. They are not part of Docker's API. */
+/** The swarm's problems, clock and webhook, and the failures of services. They are not part of Docker's API. */
 export const problemRoutes: readonly Route[] = [
   { method: "GET", pattern: "/swarm/problems", handler: problems, cluster: true },
   { method: "POST", pattern: "/swarm/silence", handler: silenceHandler(true), cluster: true },
   { method: "POST", pattern: "/swarm/unsilence", handler: silenceHandler(false), cluster: true },
+  { method: "GET", pattern: "/swarm/clock-reset", handler: getClockReset, cluster: true },
+  { method: "POST", pattern: "/swarm/clock-reset", handler: resetClock, cluster: true },
   { method: "GET", pattern: "/services/{id}/failures", handler: failures, cluster: true },
   { method: "GET", pattern: "/swarm/webhook", handler: getWebhook, cluster: true },
   { method: "POST", pattern: "/swarm/webhook", handler: setWebhook, cluster: true },
@@ -38,6 +42,26 @@ function silenceHandler(shouldSilence: boolean) {
     const evenIfWorse = body.flag("EvenIfWorse");
     const silence = { kind: body.text("Kind"), name: body.text("Name"), duration, evenIfWorse };
     return ok(problemsJson(await backend.cluster.setSilence(silence).catch(rethrowAsHttpError)));
+  };
+}
+
+async function getClockReset(_: RestRequest, { backend }: RestContext): Promise<Reply> {
+  return ok(clockResetJson(await backend.cluster.getClockReset({}).catch(rethrowAsHttpError)));
+}
+
+async function resetClock(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const plan = await backend.cluster.resetClock({}).catch(rethrowAsHttpError);
+  if (plan.fromMs === plan.toMs) request.onEffect?.({ changes: [] });
+  return ok(clockResetJson(plan));
+}
+
+function clockResetJson(plan: ClockResetPlan): ClockResetJson {
+  return {
+    From: millisJson(plan.fromMs),
+    To: millisJson(plan.toMs),
+    Objects: plan.objects,
+    Stacks: [...plan.stacks],
+    ReplacesSiteCA: plan.replacesSiteCa,
   };
 }
 

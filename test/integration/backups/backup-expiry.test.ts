@@ -88,6 +88,25 @@ describe("the expiry of a volume that keeps one backup", function () {
     await onlyLeft(await shop.backUp());
     assert.ok((await shop.restored()).equals(data));
   });
+
+  it("ends no hold when all clocks jump 40 days ahead, nor after the swarm's clock is reset", async () => {
+    held.push(...(await shop.backupIds()).slice(-1)); // The restore has replaced the data.
+    await onlyLeft(await shop.backUp());
+    const setters: ((days: number) => void)[] = [];
+    for (const daemon of shop.cluster.members) setters.push(await restartWithClock(daemon));
+    // The third clock is reported as wrong as soon as the other two have become the agreed time.
+    for (const setClock of setters.slice(0, 2)) setClock(40);
+    await shop.untilStatus(/clock of node h3 is .* behind/);
+    for (const setClock of setters) setClock(40);
+    await shop.untilStatus(/No problems/);
+    await onlyLeft(await shop.backUp());
+    for (const setClock of setters) setClock(0);
+    await shop.untilStatus(/^(?![\s\S]*clock of node)[\s\S]*skep swarm reset-clock/);
+    await shop.run("swarm reset-clock");
+    const data = shop.write(5000);
+    await onlyLeft(await shop.backUp());
+    assert.ok((await shop.restored()).equals(data));
+  });
 });
 
 /** Returns a function that puts the daemon's clock days ahead. */

@@ -199,6 +199,14 @@ export class FakeCluster implements ClusterApi {
   readonly getWebhook = async (): Promise<never> => {
     throw new ClusterError("NOT_FOUND", "the swarm has no webhook");
   };
+  readonly getClockReset = async () => ({
+    fromMs: 1,
+    toMs: 1,
+    objects: 0,
+    stacks: [],
+    replacesSiteCa: false,
+  });
+  readonly resetClock = this.getClockReset;
   readonly setSilence = this.listProblems;
   readonly setWebhook = this.getWebhook;
   readonly unsetWebhook = this.getWebhook;

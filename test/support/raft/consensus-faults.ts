@@ -64,6 +64,17 @@ export function withOwnClock(
   offset: string,
 ): { daemon: TestDaemon; set(offset: string): void } {
   const { host } = daemon;
+  const { variables, set } = fakeTime(host, offset);
+  const spawn: TestHost["spawn"] = (program, args, options) =>
+    host.spawn("env", [...variables, program, ...args], options);
+  return { daemon: new TestDaemon({ ...host, spawn }), set };
+}
+
+/** The environment variables that give a program and its children such a clock. */
+export function fakeTime(
+  host: TestHost,
+  offset: string,
+): { variables: string[]; set(offset: string): void } {
   const file = join(host.stateDir, "clock");
   const set = (text: string): void => writeFileSync(file, `${text}\n`);
   set(offset);
@@ -73,9 +84,7 @@ export function withOwnClock(
     "FAKETIME_DONT_FAKE_MONOTONIC=1",
     "FAKETIME_CACHE_DURATION=1",
   ];
-  const spawn: TestHost["spawn"] = (program, args, options) =>
-    host.spawn("env", [...variables, program, ...args], options);
-  return { daemon: new TestDaemon({ ...host, spawn }), set };
+  return { variables, set };
 }
 
 function fakeTimeLibrary(): string {

@@ -1,5 +1,6 @@
 import type { AgreedTime } from "../../../gen/skep/AgreedTime.ts";
-import { clockToleranceMs } from "../../../model/agreed-time.ts";
+import type { ForwardStep } from "../../../gen/skep/ForwardStep.ts";
+import { clockToleranceMs, forwardStepMinMs } from "../../../model/agreed-time.ts";
 import { timestampMs, toTimestamp } from "../../../model/time.ts";
 
 /** The clocks of a cluster at one instant. */
@@ -13,7 +14,10 @@ export interface ClockReadings {
   readonly clusterNowMs: number;
 }
 
-const renewEveryMs = 3_600_000;
+/** How often the stored time is updated while nothing else changes. */
+export const renewEveryMs = 3_600_000;
+/** The running time after which a forward step is accepted. A wrong clock has usually been noticed by then. */
+const acceptStepAfterMs = 7 * 86_400_000;
 /** Skewed clocks beyond this count are not recorded, and so not corrected for. */
 const wrongClocksMax = 100;
 
@@ -36,6 +40,7 @@ export function nextAgreedTime(
   const lastAgreedMs = timestampMs(stored?.at);
   // Without a majority, trust the clock that is closest to the last agreed time, or else to the cluster clock.
   const nowMs = isConfirmed ? median : nearest(times, lastAgreedMs || clusterNowMs);
+  const forwardStep = isConfirmed ? nextForwardStep(stored, nowMs) : stored?.forwardStep;
   const next = {
     at: isConfirmed ? toTimestamp(nowMs) : (stored?.at ?? null),
     clusterAheadMs: skewMs(clusterNowMs, nowMs),
@@ -45,8 +50,24 @@ export function nextAgreedTime(
       .concat(hasMissingReports ? storedSkewsOfUnreportedNodes(stored, clocks) : [])
       .sort((a, b) => (a.nodeId < b.nodeId ? -1 : 1))
       .slice(0, wrongClocksMax),
+    ...(forwardStep && { forwardStep }),
   };
   return stored !== undefined && isEquivalent(stored, next) ? undefined : next;
+}
+
+/** A swarm that was switched off looks the same as one whose clocks have all jumped, so both get a `ForwardStep`. */
+function nextForwardStep(stored: AgreedTime | undefined, nowMs: number): ForwardStep | undefined {
+  if (!stored?.at) return undefined;
+  const { at, forwardStep: earlier } = stored;
+  const stepMs = nowMs - timestampMs(at);
+  const before = earlier?.before ?? at;
+  // Smaller steps do not restart the wait, which would never end in a swarm that is switched off every weekend.
+  if (stepMs > Math.max(forwardStepMinMs, timestampMs(at) - timestampMs(before)))
+    return { before, acceptedAt: toTimestamp(nowMs + acceptStepAfterMs) };
+  if (!earlier) return undefined;
+  const isStep = stepMs < 0 || stepMs > 2 * renewEveryMs;
+  const acceptedAtMs = timestampMs(earlier.acceptedAt) + (isStep ? stepMs : 0);
+  return nowMs < acceptedAtMs ? { before, acceptedAt: toTimestamp(acceptedAtMs) } : undefined;
 }
 
 function storedSkewsOfUnreportedNodes(

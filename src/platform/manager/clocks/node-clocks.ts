@@ -21,8 +21,8 @@ const intervalPerNodeMs = 20;
 const clockMsMax = Date.UTC(9999, 0);
 
 /**
- * Compares the clocks in node heartbeats and stores the time that a majority agrees on. Only active if the cluster has
- * volumes, expiring stacks or a backup repository.
+ * Compares the clocks in node heartbeats and stores the time that a majority agrees on. Nothing is stored until a clock
+ * is wrong, or the cluster has volumes, expiring stacks or a backup repository.
  */
 export class NodeClocks {
   readonly #deps: NodeClocksDeps;
@@ -47,10 +47,11 @@ export class NodeClocks {
     const { agreedTime: stored, repository } = view.cluster() ?? {};
     const hasExpiringStacks = view.count("expiry") > 0;
     const needsAgreedTime = view.count("volume") > 0 || hasExpiringStacks || Boolean(repository);
-    // Once a time is stored, it is kept up to date.
-    if (!needsAgreedTime && !stored) return;
     // Undefined if the stored time needs no update.
     const agreedTime = nextAgreedTime(stored ?? undefined, readings);
+    const hasWrongClock = Boolean(agreedTime?.clusterAheadMs || agreedTime?.wrongClocks.length);
+    // Once a time is stored, it is kept up to date.
+    if (!needsAgreedTime && !hasWrongClock && !stored) return;
     // The stored time lags by up to an hour, so stack expiry uses a fresh one, computed as if none were stored.
     const freshTime = hasExpiringStacks ? nextAgreedTime(undefined, readings)?.at : null;
     const planExpiryUpdates = (state: StoreView) =>

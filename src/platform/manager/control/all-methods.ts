@@ -3,6 +3,7 @@ import type { ControlMethods } from "../../../manager/control/methods.ts";
 import { addressMethods } from "./addresses.ts";
 import { admissions } from "./admissions.ts";
 import { certificateMethods } from "./certificates.ts";
+import { clockMethods } from "./clock.ts";
 import type { PlatformControlDeps } from "./deps.ts";
 import { dryRunMethods } from "./dry-run-control.ts";
 import { expiryMethods } from "./expiries.ts";
@@ -39,6 +40,7 @@ export function createControl(deps: PlatformControlDeps): ControlMethods {
     ...dryRunMethods(deps),
     ...releaseMethods(deps),
     ...problemMethods(deps),
+    ...clockMethods(deps),
     ...metricsMethods(deps),
   };
 }

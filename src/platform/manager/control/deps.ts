@@ -1,4 +1,5 @@
 import type { Proxies } from "../../../base/http/choose-proxy.ts";
+import type { CoreManager } from "../../../manager/additions.ts";
 import type { ControlDeps } from "../../../manager/control/methods.ts";
 import type { NodeRpc } from "../../../manager/dispatcher/node-rpc.ts";
 import type { HostPathQueries } from "../data/volumes/host-path-queries.ts";
@@ -11,6 +12,9 @@ import type { ClusterMetrics } from "../monitoring/metrics/cluster-metrics.ts";
 export interface PlatformControlDeps extends ControlDeps {
   /** Undefined until the leader's loops run. */
   readonly leader?: () => Partial<LeaderState> | undefined;
+  /** Set when `clock` is the host's clock. */
+  readonly clusterClock?: CoreManager["clusterClock"];
+  readonly restartLeaderAround?: CoreManager["restartLeaderAround"];
   readonly timeSeries?: FrameTables;
   readonly delegatedLogins?: DelegatedLogins;
   readonly proxies?: Proxies | undefined;

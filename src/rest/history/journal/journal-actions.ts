@@ -138,6 +138,7 @@ export const journalActions: Readonly<Record<string, JournalAction>> = {
     details: (body) => ({ kind: body.text("Kind"), name: body.text("Name") }),
   },
   "POST /swarm/unsilence": { text: "A silence of alerts was ended" },
+  "POST /swarm/clock-reset": { text: "The swarm's clock was set back to the time of the nodes" },
   "POST /swarm/webhook": setting("The settings of the webhook were changed"),
   "DELETE /swarm/webhook": setting("The webhook was unset"),
 };

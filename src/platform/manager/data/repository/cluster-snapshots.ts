@@ -1,6 +1,7 @@
 import { ClusterError, invalidArgument } from "../../../../base/errors.ts";
 import { lastOfEach } from "../../../../base/lists.ts";
 import type { Snapshot } from "../../../../base/restic/output.ts";
+import { forwardStepMinMs } from "../../../../model/agreed-time.ts";
 import { recentBackupsMs } from "../../../../model/backups/retention.ts";
 
 /** The tag of snapshots of the cluster state. Each contains the single file `clusterFile`. */
@@ -52,6 +53,8 @@ export function expiredSnapshots(
   const hostSnapshots = snapshots.filter((snapshot) => snapshot.host === host);
   const lastOfDay = new Map<number, string>();
   for (const { id, timeMs } of hostSnapshots.toReversed()) {
+    // A date that is not confirmed yet must not use up a day. Such a backup is retained as a recent one.
+    if (timeMs > nowMs + forwardStepMinMs) continue;
     const day = Math.floor(timeMs / dayMs);
     if (!lastOfDay.has(day) && lastOfDay.size < keepDays) lastOfDay.set(day, id);
   }

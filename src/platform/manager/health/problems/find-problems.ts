@@ -20,7 +20,12 @@ import { expiryProblems } from "./expiries.ts";
 import { idleScheduleProblems } from "./idle-schedules.ts";
 import { imageProblems } from "./image-problems.ts";
 import { killProblems } from "./kill-problems.ts";
-import { clockProblems, nodeProblems, quorumProblems } from "./node-problems.ts";
+import {
+  clockProblems,
+  nodeProblems,
+  quorumProblems,
+  swarmClockProblems,
+} from "./node-problems.ts";
 import { outdatedVolumeProblems } from "./outdated-volumes.ts";
 import { pathProblems } from "./path-problems.ts";
 import { pressureProblems } from "./pressure-problems.ts";
@@ -50,6 +55,7 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
   yield [...view.all("node")].flatMap((node) => pressureProblems(view, node));
   yield controlPathProblems(view);
   yield clockProblems(view);
+  yield swarmClockProblems(view);
   yield tunnelProblems(view);
   yield pathProblems(view, nowMs);
   yield clearTrafficProblems(view);

@@ -59,6 +59,18 @@ export function clockProblems(view: StoreView): Problem[] {
   });
 }
 
+/** Reports a cluster clock that is far from the agreed time. It can only be behind while the leader's own clock is. */
+export function swarmClockProblems(view: StoreView): Problem[] {
+  const aheadMs = view.cluster()?.agreedTime?.clusterAheadMs ?? 0;
+  if (aheadMs === 0) return [];
+  const distance = elapsedInWords(Math.abs(aheadMs)).toLowerCase();
+  const text =
+    aheadMs > 0
+      ? `the swarm's clock is ${distance} ahead of most nodes, so scheduled jobs run at the wrong times; once the clocks of the managers are right, run "skep swarm reset-clock"`
+      : `the swarm's clock is ${distance} behind most nodes, so scheduled jobs run late; correct the clock of the leader, with "timedatectl set-ntp true"`;
+  return [problemOf(swarmSubject, "swarm-clock", text)];
+}
+
 /** Reports unreachable managers. Having only one or two managers is the user's choice, and is not reported. */
 export function quorumProblems(view: StoreView): Problem[] {
   const voters = votersOf(view);

@@ -25,6 +25,7 @@ export const problemKinds = [
   "elections",
   "node-pressure",
   "node-clock",
+  "swarm-clock",
   "control-path",
   "memory-kills",
   "encryption",
