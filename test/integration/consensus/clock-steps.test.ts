@@ -13,8 +13,10 @@ import {
   tasksOf,
 } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
+import { projectRoot } from "../../support/cluster/test-daemon.ts";
 import { webImage } from "../../support/images/web-image.ts";
 import { fakeTime } from "../../support/raft/consensus-faults.ts";
+import { releasedBuild } from "../../support/released/released-build.ts";
 import { SiteClient } from "../../support/routes/sites.ts";
 import { until } from "../../support/until.ts";
 
@@ -22,10 +24,11 @@ const dayMs = 86_400_000;
 /** Several times the minute after which a step is noticed, for a busy machine. */
 const waitMs = 240_000;
 
+const isNow = (time: string) => Math.abs(Date.parse(time) - Date.now()) < 3_600_000;
 const run = (daemon: TestDaemon, line: string) => skep(daemon, ...line.split(" "));
 
 /** Creates a cluster in which each daemon has its own wall clock, which TLS uses too. */
-async function clusterWithClocks(managers: number) {
+async function clusterWithClocks(managers: number, more: { build?: string } = {}) {
   const setters = new Map<TestDaemon, (offset: string) => void>();
   const prepare = async (daemon: TestDaemon): Promise<void> => {
     mkdirSync(daemon.host.stateDir, { recursive: true });
@@ -33,7 +36,7 @@ async function clusterWithClocks(managers: number) {
     daemon.prefix = ["env", ...variables];
     setters.set(daemon, set);
   };
-  const cluster = await TestCluster.create({ managers, images: [webImage("1")], prepare });
+  const cluster = await TestCluster.create({ managers, images: [webImage("1")], prepare, ...more });
   const setClock = (daemon: TestDaemon, days: number) =>
     must(setters.get(daemon), "the daemon's clock")(`+${days}d`);
   return { cluster, setClock };
@@ -95,7 +98,6 @@ describe("three managers whose leader's clock was 400 days ahead", function () {
   let setClock: (daemon: TestDaemon, days: number) => void;
   let leader: TestDaemon;
   let follower: TestDaemon;
-  const isNow = (time: string) => Math.abs(Date.parse(time) - Date.now()) < 3_600_000;
 
   before(async () => {
     ({ cluster, setClock } = await clusterWithClocks(3));
@@ -153,5 +155,40 @@ describe("three managers whose leader's clock was 400 days ahead", function () {
     await run(follower, "service update -d --label-add after=restart web");
     assert.ok(isNow((await serviceOf(follower, "web")).UpdatedAt));
     assert.match(await run(follower, "swarm reset-clock"), /nothing to reset/);
+  });
+});
+
+describe("two managers whose clock was 40 days ahead under 0.7.0", function () {
+  this.timeout(900_000);
+  let cluster: TestCluster;
+  let setClock: (daemon: TestDaemon, days: number) => void;
+
+  before(async () => {
+    ({ cluster, setClock } = await clusterWithClocks(2, { build: await releasedBuild("0.7.0") }));
+  });
+  after(() => cluster?.destroy());
+
+  it("can reset it once both are upgraded", async () => {
+    const [first, second] = [cluster.first, cluster.otherManager(cluster.first)];
+    const upgrade = (daemon: TestDaemon) => daemon.restartAs(projectRoot);
+    const untilReset = (want: RegExp) =>
+      until(`the reset says ${want}`, waitMs, async () => {
+        const { stdout, stderr } = await first.skep("swarm", "reset-clock");
+        return want.test(stdout + stderr);
+      });
+    setClock(first, 40);
+    await until("a change with a wrong date", waitMs, async () => {
+      await run(first, "network create -d overlay probe");
+      const { Created } = await getJson<{ Created: string }>(first, "/networks/probe");
+      if (isNow(Created)) await run(first, "network rm probe");
+      return !isNow(Created);
+    });
+    setClock(first, 0);
+    await upgrade(first);
+    // Which of the two refuses depends on who is elected.
+    await untilReset(/manager h2 runs a version of Skep without|leader runs a version of Skep/);
+    await upgrade(second);
+    await untilReset(/was reset/);
+    assert.ok(isNow((await getJson<{ Created: string }>(second, "/networks/probe")).Created));
   });
 });
