@@ -5,6 +5,9 @@ import type { Clock, Timer } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { linkIndex } from "../../base/kernel/bpf.ts";
 import type { Logger } from "../../base/log.ts";
+import type { Manager } from "../../manager/manager.ts";
+import type { ManagerPlatform } from "../../platform/manager/manager-platform.ts";
+import type { Worker } from "../../worker/worker.ts";
 import { redetectAddresses, type StoredAddresses } from "../config/address-origins.ts";
 import type { MemberState } from "../state/member-file.ts";
 import type { SwarmMember } from "../state/swarm-view.ts";
@@ -14,7 +17,12 @@ const checkMs = 3_000;
 const settleMs = 60_000;
 
 export interface AddressFollowerDeps {
-  readonly node: Pick<SwarmMember, "manager" | "worker" | "raftStatus">;
+  readonly node: Pick<SwarmMember, "raftStatus"> & {
+    manager(): Pick<Manager<ManagerPlatform>, "store" | "announceAddress"> | undefined;
+    worker(): Pick<Worker, "hasSession" | "refreshDescription"> | undefined;
+  };
+  /** The node's addresses, with replacements for those that the host has lost. */
+  readonly detect: () => StoredAddresses;
   readonly record: {
     readonly state: MemberState;
     change(change: Partial<MemberState>): Promise<void>;
@@ -84,15 +92,8 @@ export class AddressFollower {
   }
 
   async #check(): Promise<void> {
-    const { node, record } = this.#deps;
-    const exists = (link: string) => linkIndex(link) !== 0;
-    // Exclude the swarm's floating IPs, which must not be chosen as the node's new address.
-    const hostInterfaces = Object.entries(networkInterfaces()).map(([link, entries]) => [
-      link,
-      entries?.filter(({ address }) => !node.worker()?.platform?.edge.floating.holds(address)),
-    ]);
-    const interfaces = Object.fromEntries(hostInterfaces);
-    await this.moveTo(redetectAddresses(record.state, { interfaces, exists }));
+    const { node, record, detect } = this.#deps;
+    await this.moveTo(detect());
     this.#recordInRaft();
     if (record.state.movedFrom === undefined || !this.#isMoveComplete()) return;
     await record.change({ movedFrom: undefined });
@@ -137,4 +138,17 @@ export class AddressFollower {
         this.#isAnnouncing = false;
       });
   }
+}
+
+/** Checks a node's addresses against the interfaces of this host. */
+export function detectAddresses(
+  node: SwarmMember & { readonly state: StoredAddresses },
+): StoredAddresses {
+  const exists = (link: string) => linkIndex(link) !== 0;
+  // Exclude the swarm's floating IPs, which must not be chosen as the node's new address.
+  const hostInterfaces = Object.entries(networkInterfaces()).map(([link, entries]) => [
+    link,
+    entries?.filter(({ address }) => !node.worker()?.platform?.edge.floating.holds(address)),
+  ]);
+  return redetectAddresses(node.state, { interfaces: Object.fromEntries(hostInterfaces), exists });
 }

@@ -2,23 +2,33 @@ import { errorMessage } from "../../base/errors.ts";
 import { splitHostPort } from "../../base/ip.ts";
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
 import { copiedNodeText } from "../../model/copied-node.ts";
-import type { IdentitySource } from "../../rpc/credentials.ts";
 import { AddressBook } from "../../rpc/discovery/address-book.ts";
 import type { Contact, ManagerAddress } from "../../rpc/discovery/announcement.ts";
-import { DiscoveryLoop, type DiscoveryState } from "../../rpc/discovery/discovery-loop.ts";
-import { contactNode, serveDiscovery } from "../../rpc/discovery/exchange-announcements.ts";
+import {
+  type DiscoveryDeps,
+  DiscoveryLoop,
+  type DiscoveryState,
+} from "../../rpc/discovery/discovery-loop.ts";
+import {
+  type AnnouncementHandler,
+  serveDiscovery,
+} from "../../rpc/discovery/exchange-announcements.ts";
 import type { RpcServer } from "../../rpc/server/rpc-server.ts";
+import type { Store } from "../../store/store.ts";
 import type { Refusal } from "../../worker/agent/refusal.ts";
+import type { Worker } from "../../worker/worker.ts";
 import { storedManagers } from "../state/member-file.ts";
 import type { SwarmMember } from "../state/swarm-view.ts";
 import { discoveryStateOf } from "./discovery-state.ts";
 import type { MemberRecord } from "./member-record.ts";
-import type { NodeRunnerDeps } from "./node-runner-deps.ts";
 
-export interface NodeDiscoveryDeps extends Pick<NodeRunnerDeps, "clock" | "random" | "log"> {
-  readonly node: Pick<SwarmMember, "isLocked" | "manager" | "worker" | "raftStatus">;
+export interface NodeDiscoveryDeps
+  extends Pick<DiscoveryDeps, "contact" | "clock" | "random" | "log"> {
+  readonly node: Pick<SwarmMember, "isLocked" | "raftStatus"> & {
+    manager(): { readonly store: Pick<Store, "view"> } | undefined;
+    worker(): Pick<Worker, "hasSession" | "assigned"> | undefined;
+  };
   readonly record: Pick<MemberRecord, "state" | "change">;
-  readonly identity: IdentitySource;
   readonly isRefused: () => boolean;
   readonly onRefused: (refusal: Refusal) => void;
   readonly stopping: AbortSignal;
@@ -33,7 +43,7 @@ export class NodeDiscovery {
   #recorded: readonly ManagerAddress[];
 
   constructor(deps: NodeDiscoveryDeps) {
-    const { record, identity, stopping } = deps;
+    const { record, stopping } = deps;
     const { nodeId } = record.state;
     this.#deps = deps;
     this.#recorded = storedManagers(record.state);
@@ -44,7 +54,6 @@ export class NodeDiscovery {
       nodeId,
       book: this.book,
       state: () => this.#state(),
-      contact: (address, own, signal) => contactNode(address, own, identity.current(), signal),
       onCloned: (address) =>
         deps.onRefused({
           reason: copiedNodeText(nodeId, splitHostPort(address, 0).host),
@@ -65,8 +74,13 @@ export class NodeDiscovery {
     this.#loop.wake();
   }
 
+  /** Replies to the announcement of another node. */
+  get handle(): AnnouncementHandler {
+    return this.#loop.handle;
+  }
+
   serve(server: RpcServer): void {
-    serveDiscovery(server, this.#loop.handle, this.#deps.clock);
+    serveDiscovery(server, this.handle, this.#deps.clock);
   }
 
   /** The managers at the addresses that this node uses for them. */

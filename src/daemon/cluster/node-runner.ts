@@ -9,11 +9,12 @@ import type { RaftNodeStatus } from "../../raft/node/raft-node-options.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
 import type { Contact } from "../../rpc/discovery/announcement.ts";
+import { contactNode } from "../../rpc/discovery/exchange-announcements.ts";
 import type { Refusal } from "../../worker/agent/refusal.ts";
 import type { StoredAddresses } from "../config/address-origins.ts";
 import { CurrentIdentity } from "../keys/current-identity.ts";
 import type { MemberState } from "../state/member-file.ts";
-import { AddressFollower } from "./address-follower.ts";
+import { AddressFollower, detectAddresses } from "./address-follower.ts";
 import { NodeCertificateController } from "./certificate-controller.ts";
 import { followPressure } from "./follow-pressure.ts";
 import { type HostingNode, ManagerRole } from "./manager-role.ts";
@@ -52,8 +53,15 @@ export class NodeRunner {
     this.#deps = deps;
     this.#record = new MemberRecord(state, deps);
     const [record, stopping] = [this.#record, this.#stopping.signal];
-    const onMoved = () => this.#discovery.onMoved();
-    this.#addresses = new AddressFollower({ node: this, record, onMoved, stopping, clock, log });
+    this.#addresses = new AddressFollower({
+      node: this,
+      record,
+      detect: () => detectAddresses(this),
+      onMoved: () => this.#discovery.onMoved(),
+      stopping,
+      clock,
+      log,
+    });
     this.#refusal = new NodeRefusal({
       record,
       suspendManager: () => this.#managerRole.suspend(),
@@ -65,7 +73,7 @@ export class NodeRunner {
       ...deps,
       node: this,
       record,
-      identity: this.#identity,
+      contact: (address, own, signal) => contactNode(address, own, this.identity(), signal),
       isRefused: () => this.refusal !== "",
       onRefused: (refusal) => this.#onRefused(refusal),
       stopping,
