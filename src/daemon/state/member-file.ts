@@ -59,7 +59,7 @@ const recoveryAdvice = `put back a good copy, or ${replaceNode}`;
 export function storedManagers({
   managers,
   knownManagers,
-}: MemberState): readonly ManagerAddress[] {
+}: Pick<MemberState, "managers" | "knownManagers">): readonly ManagerAddress[] {
   const isCurrent = String(knownManagers?.map(({ address }) => address)) === String(managers);
   return (isCurrent && knownManagers) || managers.map((address) => ({ nodeId: "", address }));
 }

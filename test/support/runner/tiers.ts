@@ -52,6 +52,7 @@ export const ciFiles = [
   "integration/hosts/unhandled-rejections",
   "integration/images/image-sharing",
   "integration/images/registries",
+  "integration/membership/moved-managers",
   "integration/membership/roles",
   "integration/monitoring/alerts",
   "integration/monitoring/metrics",

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { NetworkInterfaceInfo } from "node:os";
 import { addressProblems } from "../../../src/daemon/cluster/address-problems.ts";
+import { movedAddresses } from "../../../src/daemon/cluster/reconnect.ts";
 import {
   originsOf,
   redetectAddresses,
@@ -155,5 +156,35 @@ describe("moveMember", () => {
   it("refuses the copy of a member, and a node that is none", async () => {
     await assert.rejects(move("n2", true), /still answers at old/);
     await assert.rejects(move("n3", false), /no raft member/);
+  });
+});
+
+describe("movedAddresses", () => {
+  const two = "eth0=10.0.0.1 wg0=10.9.0.1";
+  const after = host("eth0=10.0.0.2,10.0.0.3 wg0=10.9.0.1,10.9.0.2").interfaces;
+  const move = (node: StoredAddresses, advertiseAddress: string, dataPathAddress = "") => {
+    const moved = movedAddresses(node, { advertiseAddress, dataPathAddress }, after);
+    return `${moved.advertiseAddress} ${moved.dataPathAddress} ${moved.origins?.dataPath?.named}`;
+  };
+
+  it("moves a data path that was the advertised address", () => {
+    const node = joined(two, { advertise: "10.0.0.1" });
+    assert.equal(move(node, "10.0.0.3"), "10.0.0.3:2377 10.0.0.3 address");
+  });
+
+  it("keeps a data path of its own, which still follows its interface", () => {
+    const node = joined(two, { advertise: "10.0.0.1", dataPath: "wg0" });
+    assert.equal(move(node, "10.0.0.3"), "10.0.0.3:2377 10.9.0.1 link");
+  });
+
+  it("moves the data path alone", () => {
+    const node = joined(two, { advertise: "10.0.0.1" });
+    assert.equal(move(node, "", "10.9.0.2"), "10.0.0.1:2377 10.9.0.2 address");
+  });
+
+  it("refuses a bad address, and one on which the node does not listen", () => {
+    assert.throws(() => move(joined(two, { advertise: "eth0" }), "eth7"), /"eth7" must be/);
+    const bound = joined(two, { listen: "10.0.0.1" });
+    assert.throws(() => move(bound, "10.0.0.3"), /listens only on 10.0.0.1/);
   });
 });

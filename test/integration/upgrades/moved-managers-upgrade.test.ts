@@ -1,0 +1,42 @@
+import { must } from "../../../src/base/assert.ts";
+import { MovingHosts } from "../../support/cluster/moving-hosts.ts";
+import { skep, TestCluster } from "../../support/cluster/test-cluster.ts";
+import { projectRoot } from "../../support/cluster/test-daemon.ts";
+import { releasedBuild } from "../../support/released/released-build.ts";
+
+describe("new addresses in a swarm with nodes of 0.7.0", function () {
+  this.timeout(600_000);
+  let cluster: TestCluster;
+  let hosts: MovingHosts;
+  let oldBuild: string;
+  const node = (at: number) => must(cluster.members[at], "a node");
+  const untilFollowed = () => hosts.untilFollowed([node(1), node(0), node(2), node(3)]);
+
+  before(async () => {
+    oldBuild = await releasedBuild("0.7.0");
+    cluster = await TestCluster.create({ managers: 3, workers: 1, build: oldBuild });
+    hosts = new MovingHosts(cluster.members);
+  });
+  after(async () => await cluster?.destroy());
+
+  it("reach the older nodes once two upgraded managers are reconnected", async () => {
+    for (const daemon of [node(0), node(1)]) daemon.build = projectRoot;
+    await hosts.restartWith(cluster.members, [[node(0)], [node(1)]]);
+    // The doctor's advice applies here, because 0.7.0 did not record whether the address was the interface's only one.
+    for (const daemon of [node(0), node(1)])
+      await skep(daemon, "swarm", "reconnect", "--advertise-addr", hosts.ipOf(daemon));
+    await skep(node(0), "swarm", "reconnect", hosts.ipOf(node(1)));
+    await untilFollowed();
+  });
+
+  it("are recorded for one upgraded manager that moves", async () => {
+    await hosts.restartWith([node(0)], [[node(0)]]);
+    await untilFollowed();
+  });
+
+  it("stay valid after a downgrade", async () => {
+    for (const daemon of [node(0), node(1)]) daemon.build = oldBuild;
+    await hosts.restartWith(cluster.members, []);
+    await untilFollowed();
+  });
+});
