@@ -19,23 +19,25 @@ describe("new addresses in a swarm with nodes of 0.7.0", function () {
   });
   after(async () => await cluster?.destroy());
 
-  it("reach the older nodes once two upgraded managers are reconnected", async () => {
-    for (const daemon of [node(0), node(1)]) daemon.build = projectRoot;
-    await hosts.restartWith(cluster.members, [[node(0)], [node(1)]]);
-    // The doctor's advice applies here, because 0.7.0 did not record whether the address was the interface's only one.
-    for (const daemon of [node(0), node(1)])
-      await skep(daemon, "swarm", "reconnect", "--advertise-addr", hosts.ipOf(daemon));
-    await skep(node(0), "swarm", "reconnect", hosts.ipOf(node(1)));
+  it("are recorded by an older leader", async () => {
+    await node(0).restartAs(projectRoot);
     await untilFollowed();
-  });
-
-  it("are recorded for one upgraded manager that moves", async () => {
     await hosts.restartWith([node(0)], [[node(0)]]);
     await untilFollowed();
   });
 
+  it("reach an older worker once the managers are upgraded and reconnected", async () => {
+    await node(1).restartAs(projectRoot);
+    await untilFollowed();
+    await hosts.restartWith(cluster.members, [[node(0)], [node(1)]]);
+    await skep(node(0), "swarm", "reconnect", hosts.ipOf(node(1)));
+    await hosts.untilFollowed([node(0), node(1)]);
+    await node(2).restartAs(projectRoot);
+    await untilFollowed();
+  });
+
   it("stay valid after a downgrade", async () => {
-    for (const daemon of [node(0), node(1)]) daemon.build = oldBuild;
+    for (const daemon of cluster.managers) daemon.build = oldBuild;
     await hosts.restartWith(cluster.members, []);
     await untilFollowed();
   });
