@@ -6,6 +6,7 @@ import { formatTable } from "../../src/cli/text/table.ts";
 import { rotate } from "../../src/overlay/state/backends.ts";
 import { TestCluster } from "../../test/support/cluster/test-cluster.ts";
 import { createHosts, type TestNetwork } from "../../test/support/cluster/test-hosts.ts";
+import { withNameServer } from "../../test/support/networks/name-server.ts";
 import { resolverProcesses } from "../../test/support/networks/resolver-processes.ts";
 import { installPeer, installProgram } from "../install-peer.ts";
 import { median } from "../median.ts";
@@ -50,7 +51,7 @@ const cluster = await TestCluster.create({
   managers: 1,
   workers: 1,
   images: [image],
-  daemonArgs: [`--fast-path=${values["fast-path"]}`],
+  daemonArgs: [`--fast-path=${values["fast-path"]}`, "--dns=127.0.0.1"],
 });
 let dockerHosts: TestNetwork | undefined;
 for (const signal of ["SIGINT", "SIGTERM"] as const) {
@@ -132,10 +133,28 @@ async function compareNames({ client }: Services): Promise<string[][]> {
   dockerHosts = await createHosts(1);
   const peer = await startDocker(cluster, must(dockerHosts.hosts[0], "Docker's host"));
   await onOneCore(peer.daemon.pid);
-  return await compare("queries/s", [
+  const rows = await compare("queries/s", [
     { name: "Docker's DNS", measure: () => queries(peer.client, "server", seconds) },
     ours,
   ]);
+  const upstreamOn = ({ host }: typeof peer.daemon) => ({
+    namespace: `/run/netns/${host.name}`,
+    listen: "127.0.0.1",
+    answer: "192.0.2.1",
+  });
+  await withNameServer(upstreamOn(cluster.first), () =>
+    withNameServer(upstreamOn(peer.daemon), async () => {
+      for (const inFlight of [1, 100]) {
+        const forwarded = (owner: string, from: string) => ({
+          name: `${owner} forwarder, ${inFlight} in flight`,
+          measure: () => queries(from, "n*.example.test", seconds, inFlight),
+        });
+        const skeps = { ...forwarded("Skep's", client), ratioMin: 1 };
+        rows.push(...(await compare("queries/s", [forwarded("Docker's", peer.client), skeps])));
+      }
+    }),
+  );
+  return rows;
 }
 
 /** The contenders take turns. The ratio is the median of the rounds' ratios, so that other load affects it little. */

@@ -66,12 +66,20 @@ export async function connections(namespace: string, ip: string, seconds: number
   );
 }
 
-/** Queries a second that the container's resolver answers without an error. The client runs on the second core. */
-export async function queries(namespace: string, name: string, seconds: number): Promise<number> {
+/**
+ * Queries a second that the container's resolver answers without an error. The client runs on the second core. A "*" in
+ * the name becomes a number, so that queries in flight differ.
+ */
+export async function queries(
+  namespace: string,
+  name: string,
+  seconds: number,
+  inFlight = 100,
+): Promise<number> {
   const output = await run(
     namespace,
-    `taskset -c 1 dnsperf -s 127.0.0.11 -t 1 -l ${seconds} -d /dev/stdin`,
-    `${name} A\n`.repeat(1000),
+    `taskset -c 1 dnsperf -s 127.0.0.11 -t 1 -q ${inFlight} -l ${seconds} -d /dev/stdin`,
+    Array.from({ length: 1000 }, (_, index) => `${name.replace("*", String(index))} A\n`).join(""),
   );
   return figure(output, /NOERROR (\d+)/) / figure(output, /Run time \(s\): +([\d.]+)/);
 }
