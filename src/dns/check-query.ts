@@ -13,7 +13,10 @@ export const flagMasks = {
   response: 0x8000,
   authoritative: 0x0400,
   truncated: 0x0200,
+  recursionDesired: 0x0100,
   recursionAvailable: 0x0080,
+  authenticData: 0x0020,
+  checkingDisabled: 0x0010,
   responseCode: 0x000f,
 } as const;
 /** The size of the type and class that follow a question's name. */

@@ -245,9 +245,14 @@ export function writeFormatError(packet: Buffer): Buffer | undefined {
 
 /** The query for an outside server, with the client's flags, question and OPT record. Its id is 0. */
 export function writeForwardQuery({ flags, question, opt }: Query): Buffer {
-  const additionals = opt === undefined ? [] : [opt];
-  const header = encodeHeader({ ...flags, qdcount: 1, arcount: additionals.length });
-  return Buffer.concat([header, question, ...additionals]);
+  const header = Buffer.allocUnsafe(headerBytes).fill(0);
+  const { recursionDesired, authenticData, checkingDisabled } = flagMasks;
+  const bits = flags.rd * recursionDesired + flags.ad * authenticData + flags.cd * checkingDisabled;
+  header.writeUInt16BE(bits, headerOffsets.flags);
+  header.writeUInt16BE(1, headerOffsets.questionCount);
+  if (opt === undefined) return Buffer.concat([header, question]);
+  header.writeUInt16BE(1, headerOffsets.additionalCount);
+  return Buffer.concat([header, question, opt]);
 }
 
 // Strips the options first, because dns2 misparses everything after an unknown option, such as a cookie.

@@ -1,12 +1,11 @@
-import { isIP, Socket } from "node:net";
+import { Socket } from "node:net";
 import { must } from "../../base/assert.ts";
 import { systemClock } from "../../base/clock.ts";
 import { systemRandom } from "../../base/random.ts";
-import { readText } from "../../base/read-text.ts";
 import { ResolverProcess } from "../../dns/process/resolver-process.ts";
-import { readResolvConf } from "../../local-networks/resolver-files.ts";
 import { duplicateProcessFd } from "../../runtime/container/duplicate-fd.ts";
 import { identifyHelper } from "../../runtime/container/process-identity.ts";
+import { followResolvConf } from "./follow-resolv-conf.ts";
 
 // Entry point of the DNS resolver process. It must not load code lazily, because an upgrade replaces its files.
 
@@ -23,12 +22,7 @@ const resolver = new ResolverProcess({
   heartbeat() {
     if (supervisor.writable && supervisor.writableLength === 0) supervisor.write("\n");
   },
-  hostUpstreams() {
-    const { servers, options } = readResolvConf(readText("/etc/resolv.conf"));
-    const valid = servers.filter((server) => isIP(server) !== 0);
-    // This is the default of resolv.conf(5).
-    return { servers: valid.length > 0 ? valid : ["127.0.0.1"], options };
-  },
+  hostUpstreams: followResolvConf("/etc/resolv.conf"),
   copyFileOf: duplicateProcessFd,
   clock: systemClock,
   random: systemRandom,

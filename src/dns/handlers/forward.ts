@@ -45,8 +45,12 @@ export class Forwarder {
     let pending = this.#lookups.get(key);
     if (pending === undefined) {
       const id = randomInteger(random, 0, 0xffff);
-      const message = { packet: withId(request, id), id, question: query.question, transport };
-      const lookup = new Lookup({ ...forwardSettings(upstreams, random), ...message }, this.#deps);
+      const settings = forwardSettings(upstreams, random);
+      const packet = withId(request, id);
+      const lookup = new Lookup(
+        { settings, packet, id, question: query.question, transport },
+        this.#deps,
+      );
       pending = lookup.run().finally(() => this.#lookups.delete(key));
       this.#lookups.set(key, pending);
     }

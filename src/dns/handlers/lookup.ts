@@ -12,7 +12,8 @@ const headStartMs = 300;
 const timerSteps = 2;
 
 /** A query as it goes to the servers. */
-export interface LookupRequest extends ForwardSettings {
+export interface LookupRequest {
+  readonly settings: ForwardSettings;
   readonly packet: Buffer;
   readonly id: number;
   readonly question: Buffer;
@@ -44,14 +45,18 @@ export class Lookup {
   constructor(request: LookupRequest, deps: LookupDeps) {
     this.#request = request;
     this.#deps = deps;
-    this.#exchanges = request.servers.map((server) => ({ ...server, outcome: "pending" }));
+    this.#exchanges = request.settings.servers.map(({ address, timeoutMs }) => ({
+      address,
+      timeoutMs,
+      outcome: "pending",
+    }));
   }
 
   /** Resolves with the response, or with undefined if there is none. Call it once. */
   run(): Promise<Buffer | undefined> {
     return new Promise((resolve) => {
       this.#resolve = resolve;
-      this.#after(this.#request.deadlineMs, () => {
+      this.#after(this.#request.settings.deadlineMs, () => {
         const response = chooseResponse(this.#exchanges.map(finalOutcome));
         this.#finish(typeof response === "string" ? undefined : response);
       });
@@ -63,7 +68,8 @@ export class Lookup {
   #ask(exchange: Exchange | undefined): void {
     if (exchange === undefined || exchange.channel !== undefined) return;
     const { address, timeoutMs } = exchange;
-    const { packet, isTcpOnly, transport, resendMs } = this.#request;
+    const { packet, transport, settings } = this.#request;
+    const { isTcpOnly, resendMs } = settings;
     const { health, clock } = this.#deps;
     const next = this.#nextOf(exchange);
     // Probes use UDP, and are of no use for the last server.
@@ -91,7 +97,7 @@ export class Lookup {
   }
 
   #connect(exchange: Exchange, transport: Transport): void {
-    const { packet, id, question, isTcpOnly } = this.#request;
+    const { packet, id, question, settings } = this.#request;
     exchange.channel?.close();
     exchange.channel = this.#deps.open(exchange.address, transport, {
       onPacket: (response) => {
@@ -102,7 +108,7 @@ export class Lookup {
       },
       onError: () => {
         // Some home routers serve only UDP.
-        if (transport === "tcp" && !isTcpOnly) this.#connect(exchange, "udp");
+        if (transport === "tcp" && !settings.isTcpOnly) this.#connect(exchange, "udp");
         else this.#end(exchange, "unreachable");
       },
     });
