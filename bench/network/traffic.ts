@@ -81,6 +81,8 @@ export async function queries(
     `taskset -c 1 dnsperf -s 127.0.0.11 -t 1 -q ${inFlight} -l ${seconds} -d /dev/stdin`,
     Array.from({ length: 1000 }, (_, index) => `${name.replace("*", String(index))} A\n`).join(""),
   );
+  // With one query in flight, dnsperf often pauses between queries, so its run time says little.
+  if (inFlight === 1) return 1 / figure(output, /Average Latency \(s\): +([\d.]+)/);
   return figure(output, /NOERROR (\d+)/) / figure(output, /Run time \(s\): +([\d.]+)/);
 }
 
