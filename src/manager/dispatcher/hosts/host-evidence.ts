@@ -65,16 +65,27 @@ export function needsWitnesses(
 /**
  * The "ip:port" addresses at which to probe the node's kernel; both an accepted and a refused connection prove it
  * alive. Uses Skep's own ports, which firewalls allow. Skips NAT and loopback addresses, where a router or the leader's
- * own kernel would respond.
+ * own kernel would respond, and addresses that DHCP has given to one of the `connected` nodes since.
  */
-export function addressesToTry({ status, description, managerStatus }: Node): string[] {
+export function addressesToTry(node: Node, connected: readonly Node[]): string[] {
+  const { status, description, managerStatus } = node;
   const ip = canonicalIp(status?.addr ?? "");
-  // If the node does not report its addresses, assume that there is no NAT.
-  const isHostIp = ip !== undefined && description?.addresses?.ips.includes(ip) !== false;
-  const defaultAddresses = isHostIp
-    ? [workerImagePort, defaultSwarmPort].map((port) => formatHostPort(ip, port))
-    : [];
-  return [...new Set(defaultAddresses.concat(managerStatus?.addr || []))].filter(
-    (address) => !isLoopback(splitHostPort(address, 0).host),
-  );
+  const defaultAddresses =
+    ip !== undefined && isHostIp(description, ip)
+      ? [workerImagePort, defaultSwarmPort].map((port) => formatHostPort(ip, port))
+      : [];
+  return [...new Set(defaultAddresses.concat(managerStatus?.addr || []))].filter((address) => {
+    const { host } = splitHostPort(address, 0);
+    return !isLoopback(host) && !connected.some((other) => isAt(other, host));
+  });
+}
+
+function isAt({ status, description }: Node, ip: string): boolean {
+  // A node that has only had relayed sessions since it moved still has its old address in its status.
+  return (status?.addr === ip || description?.dataPathAddress === ip) && isHostIp(description, ip);
+}
+
+// If the node does not report its addresses, assume that there is no NAT.
+function isHostIp(description: Node["description"], ip: string): boolean {
+  return description?.addresses?.ips.includes(ip) !== false;
 }

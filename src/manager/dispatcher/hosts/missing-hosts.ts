@@ -266,7 +266,7 @@ export class MissingHosts {
     if (isNewRound) {
       endAttempts(host);
       if (!isPresumedDead(node))
-        host.attempts = addressesToTry(node).flatMap(
+        host.attempts = addressesToTry(node, this.#connectedBesides(node.id)).flatMap(
           (address) => this.#deps.hosts?.connect(address) ?? [],
         );
     }
@@ -274,6 +274,13 @@ export class MissingHosts {
     if (isPresumedDead(node) && hasAnsweredProbe) void this.#storeHostAnswers(node.id, host, true);
     if (node.status?.hostAnswers && isGone(host.evidence))
       void this.#storeHostAnswers(node.id, host, false);
+  }
+
+  #connectedBesides(nodeId: string): Node[] {
+    const { store, isConnected } = this.#deps;
+    return [...store.view().all("node")].filter(
+      ({ id }) => id !== nodeId && isConnected(id) && !this.#missing.has(id),
+    );
   }
 
   // A host that has never responded may just be firewalled. In that case, rely on the state of its session connection.

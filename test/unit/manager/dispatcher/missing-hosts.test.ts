@@ -155,14 +155,30 @@ describe("the host of a missing node", () => {
 
   it("is also tried at its port as a manager, but only once", () => {
     const tried = (port: number) =>
-      addressesToTry(aNode({ status: { addr }, managerStatus: { addr: `${addr}:${port}` } }));
+      addressesToTry(aNode({ status: { addr }, managerStatus: { addr: `${addr}:${port}` } }), []);
     assert.deepEqual(tried(4000), [`${addr}:7947`, `${addr}:2377`, `${addr}:4000`]);
     assert.deepEqual(tried(2377), [`${addr}:7947`, `${addr}:2377`]);
   });
 
+  it("is not tried at an address that a connected node has now", () => {
+    const missing = aNode({ status: { addr }, managerStatus: { addr: `${addr}:4000` } });
+    const others: NodeInput[] = [
+      { status: { addr } },
+      { status: { addr: "192.0.2.9" }, description: { dataPathAddress: addr } },
+      // One is behind a NAT on the missing host, and one has the same address on a private network.
+      { status: { addr }, description: { addresses: { ips: ["10.0.0.5"] } } },
+      { status: { addr: "192.0.2.9" }, description: { addresses: { ips: [addr] } } },
+    ];
+    const counts = others.map((other) => addressesToTry(missing, [aNode(other)]).length);
+    assert.deepEqual(counts, [0, 0, 3, 3]);
+  });
+
   it("is tried only at an address of its own", () => {
     const tried = (from: string, own: string) =>
-      addressesToTry(aNode({ status: { addr: from }, description: { addresses: { ips: [own] } } }));
+      addressesToTry(
+        aNode({ status: { addr: from }, description: { addresses: { ips: [own] } } }),
+        [],
+      );
     assert.deepEqual(tried(addr, addr), [`${addr}:7947`, `${addr}:2377`]);
     assert.deepEqual(tried(addr, "10.0.0.5"), []);
     assert.deepEqual(tried("127.0.0.1", "127.0.0.1"), []);
