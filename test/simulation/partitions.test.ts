@@ -1,18 +1,22 @@
 import assert from "node:assert/strict";
+import { runClusterSim } from "../simulator/cluster/cluster-sim.ts";
 import { runSeeds } from "../simulator/cluster/runs.ts";
 import { changes, controlFaults, otherFaults } from "../simulator/partitions/events.ts";
+import { addressChanges } from "../simulator/partitions/leases.ts";
 
 /** Events that must have occurred, because otherwise the promise was not tested. */
 const required = [
   ...controlFaults,
   ...otherFaults,
   ...changes,
+  ...addressChanges,
   "hang",
   "crash for lack of a dependency",
   "restart after a shutdown",
   "restart after a power cut",
-  "one manager",
-  "three managers",
+  "managers: 1",
+  "managers: 2",
+  "managers: 3",
   "one of a pair stopped",
   "restart without a leader",
   "request forwarded by a stopped task",
@@ -21,6 +25,10 @@ const required = [
   "lost node named",
   "control link named",
   "data path named",
+  "stranger dialled",
+  "down node's address in use",
+  "reconnect of a down node",
+  "election in a healthy cluster",
 ];
 
 describe("partial failures in a simulated cluster", function () {
@@ -29,7 +37,7 @@ describe("partial failures in a simulated cluster", function () {
   it("leave healthy tasks in service, and are named", async () => {
     const run = await runSeeds({
       from: 1,
-      seeds: 48,
+      seeds: 40,
       steps: 1,
       heaviest: false,
       partitions: true,
@@ -40,6 +48,18 @@ describe("partial failures in a simulated cluster", function () {
       required.filter((event) => !run.counts.has(event)),
       [],
     );
+  });
+
+  it("leave linked nodes apart without discovery", async () => {
+    await assert.rejects(async () => {
+      for (let seed = 1; seed <= 40; seed += 1)
+        await runClusterSim({ seed, steps: 1, partitions: true, mistake: "no discovery" });
+    }, /are linked/);
+  });
+
+  it("end when the user reconnects managers that have all moved", async () => {
+    const { counts } = await runClusterSim({ seed: 186, steps: 1, partitions: true });
+    assert.ok(counts.has("reconnect without a leader"));
   });
 
   for (const [from, name] of [

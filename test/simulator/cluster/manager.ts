@@ -37,7 +37,16 @@ export type Mistake =
   /** The last pass of a move begins while a task still writes to the source. */
   | "early last pass"
   /** The tasks go on writing during the last pass of a backup. */
-  | "no pause";
+  | "no pause"
+  /** Nodes do not search for managers whose addresses have changed. */
+  | "no discovery";
+
+/** The view that a manager has of a network with addresses. Without one, a host's name is its address. */
+export interface ManagerNetworking {
+  readonly address: string;
+  readonly resolveAddress: (member: RaftMember) => string;
+  readonly hosts: HostWatches;
+}
 
 export interface ManagerSurroundings {
   readonly timeline: Timeline;
@@ -47,7 +56,7 @@ export interface ManagerSurroundings {
   /** A deliberate bug, to check that the simulation finds it. */
   readonly mistake?: Mistake | undefined;
   readonly raftOptions: Pick<RaftNodeOptions, "snapshotEntries" | "snapshotBytes" | "keepEntries">;
-  readonly hostWatchesOf?: ((manager: string) => HostWatches) | undefined;
+  readonly networkingOf?: ((manager: string) => ManagerNetworking) | undefined;
   /** Is called when a manager's process has exited by itself. */
   ended(manager: SimManager): void;
   count(event: string): void;
@@ -93,7 +102,8 @@ export class SimManager {
   }
 
   get member(): RaftMember {
-    return { raftId: this.raftId, nodeId: this.name, address: `${this.name}:2377` };
+    const address = this.#world.networkingOf?.(this.name).address ?? `${this.name}:2377`;
+    return { raftId: this.raftId, nodeId: this.name, address };
   }
 
   get process(): SimProcess | undefined {
@@ -148,6 +158,7 @@ export class SimManager {
           removedRaftIds(life.store.view().cluster()).has(raftId),
         ),
         stateMachine: this.#observed(life),
+        resolveAddress: this.#world.networkingOf?.(this.name).resolveAddress,
         clock,
         random,
         log,
@@ -171,7 +182,7 @@ export class SimManager {
 
   #started(life: Life, raft: RaftNode, clock: Clock, log: Logger): void {
     if (this.#life !== life) return;
-    const { random, hostWatchesOf } = this.#world;
+    const { random, networkingOf } = this.#world;
     life.raft = raft;
     life.voters = [raft.status().voters];
     raft.onMembers(() => {
@@ -185,7 +196,7 @@ export class SimManager {
       bootstrap: this.#peers.length > 0 ? undefined : this.#firstObjects(),
       lead: platformLeader,
       takeOver: undefined,
-      ...(hostWatchesOf && { hosts: hostWatchesOf(this.name) }),
+      ...(networkingOf && { hosts: networkingOf(this.name).hosts }),
       peers: () => raft.status().members.map(({ nodeId, address }) => ({ nodeId, address })),
       onLeading: () => this.#world.count("leadership began"),
       clock,

@@ -13,7 +13,7 @@ import type { SimProfile } from "./profile.ts";
 import type { DataOracle } from "./transfers.ts";
 import { SimVolumes } from "./volumes.ts";
 
-export interface WorldOptions extends Pick<ManagerSurroundings, "hostWatchesOf"> {
+export interface WorldOptions extends Pick<ManagerSurroundings, "networkingOf"> {
   readonly seed: number;
   readonly mistake?: Mistake;
   readonly onEvent?: Timeline["onEvent"];
@@ -186,7 +186,7 @@ export class SimWorld {
       ...this.surroundings(),
       oracle: this.oracle,
       mistake: this.#options.mistake,
-      hostWatchesOf: this.#options.hostWatchesOf,
+      networkingOf: this.#options.networkingOf,
       raftOptions: { snapshotEntries: () => snapshotEntries, snapshotBytes: 1e9, keepEntries },
       ended: (manager) => this.faults.startAgain(manager),
     });

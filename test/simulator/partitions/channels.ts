@@ -7,7 +7,7 @@ import type { StreamOptions, UploadCall } from "../../../src/rpc/channel-pool.ts
 import { serviceDefinition } from "../../../src/rpc/load-proto.ts";
 import { Detours, type DetoursDeps } from "../../../src/rpc/relay/detours.ts";
 import type { SimProcess, Timeline } from "../world/sim-timeline.ts";
-import { type Connection, type Connections, hostIn } from "./connections.ts";
+import type { Connection, Connections } from "./connections.ts";
 import type { Ground } from "./ground.ts";
 
 /** The gRPC server of a manager's process. */
@@ -23,7 +23,11 @@ export interface ChannelSurroundings {
   readonly connections: Connections;
   /** The latest server of each manager. Its process may have ended. */
   readonly servers: Map<string, SimServer>;
+  readonly members: ReadonlyMap<string, { managers(): readonly string[] }>;
 }
+
+/** The other end of a connection that is refused, or whose handshake fails. */
+const noServer: SimProcess = { name: "no server", isAlive: false, pausedUntilMs: 0 };
 
 type Handler = (
   input: unknown,
@@ -44,20 +48,21 @@ export class SimChannels {
     const { ground } = world;
     this.detours = new Detours({
       ...deps,
-      async probe({ manager, relay }, signal) {
-        const arrives = ground.connects(process.name, hostIn(manager), relay && hostIn(relay));
-        const away = ground.away.get(hostIn(manager));
+      probe: async ({ manager, relay }, signal) => {
+        const arrives = this.#arrives(manager, relay);
+        const away = ground.away.get(ground.holderOf(manager) ?? "");
         await sleep(deps.clock, arrives && away !== "frozen" ? 5 : 60_000, signal).catch(() => {});
-        return arrives && !away && !signal.aborted;
+        return arrives && this.#serverAt(manager) !== undefined && !away && !signal.aborted;
       },
     });
     this.detours.onChange((address) => this.#pool.delete(address));
   }
 
-  /** Keeps a connection to a manager, as Raft does, and returns whether its packets arrive. */
-  keepLink(address: string): boolean {
+  /** Keeps a connection to an address, as Raft does, and returns the manager that gets its packets. */
+  keepLink(address: string): string | undefined {
     this.#connectionTo(address);
-    return this.#world.ground.connects(this.#process.name, hostIn(address), this.#relayTo(address));
+    const arrives = this.#arrives(address, this.detours.relayTo(address));
+    return arrives ? this.#world.ground.listenerAt(address) : undefined;
   }
 
   async unary<In, Out>(
@@ -107,25 +112,38 @@ export class SimChannels {
     };
   }
 
-  #relayTo(address: string): string | undefined {
-    const relay = this.detours.relayTo(address);
-    return relay && hostIn(relay);
+  /** Whether packets for an "ip:port" get to some machine, directly or through the daemon at `relay`. */
+  #arrives(address: string, relay: string | undefined): boolean {
+    const { ground, members } = this.#world;
+    const [holder, via] = [ground.holderOf(address), relay && ground.listenerAt(relay)];
+    // A relay connects only to the addresses at which it knows managers.
+    if (
+      relay &&
+      !members
+        .get(via ?? "")
+        ?.managers()
+        .includes(address)
+    )
+      return false;
+    return holder !== undefined && ground.connects(this.#process.name, holder, via);
   }
 
-  #serverAt(address: string): SimServer {
-    return must(this.#world.servers.get(hostIn(address)), `a manager at ${address}`);
+  /** Undefined unless a manager of this swarm listens there, or did so before its daemon ended. */
+  #serverAt(address: string): SimServer | undefined {
+    return this.#world.servers.get(this.#world.ground.listenerAt(address) ?? "");
   }
 
   #connectionTo(address: string): Connection {
     const { connections, timeline, ground } = this.#world;
-    const { process } = this.#serverAt(address);
+    const process = this.#serverAt(address)?.process ?? noServer;
     const known = this.#pool.get(address);
     if (known?.state === "open" && known.server === process) return known;
-    const relay = this.#relayTo(address);
-    const connection = connections.open(this.#process, process, relay);
+    const [relay, holder] = [this.detours.relayTo(address), ground.holderOf(address)];
+    const arrives = () => ground.holderOf(address) === holder && this.#arrives(address, relay);
+    const connection = connections.open(this.#process, process, arrives);
     const doubt = (afterMs: number) =>
       timeline.plan(afterMs, this.#process, "doubt", () => this.detours.suspect(address));
-    if (!ground.connects(this.#process.name, process.name, relay)) doubt(500);
+    if (!arrives()) doubt(500);
     connection.onBreak.add(() => doubt(0));
     this.#pool.set(address, connection);
     return connection;
@@ -153,12 +171,12 @@ export class SimChannels {
       responses.close();
       cancelDeadline?.();
       signal?.removeEventListener("abort", cancel);
-      connection.send(server.process, stopServing);
+      connection.send(connection.server, stopServing);
     };
     const cancel = () => end(cancelled);
     const onBreak = (error: ClusterError): void => {
       timeline.plan(1, client, "connection broke", () => end(error));
-      timeline.plan(1, server.process, "connection broke", stopServing);
+      timeline.plan(1, connection.server, "connection broke", stopServing);
     };
     const expire = () => end(new ClusterError("DEADLINE_EXCEEDED", "no answer in time"));
     const cancelDeadline = timeoutMs
@@ -169,7 +187,7 @@ export class SimChannels {
       connection.send(client, () => responses.push(codec.responseDeserialize(bytes)));
     };
     const serve = async (): Promise<void> => {
-      const handlers = server.handlersFor(client.name) as Record<string, Handler>;
+      const handlers = must(server, "a server").handlersFor(client.name) as Record<string, Handler>;
       const handler = must(handlers[method.replace(/^./, (first) => first.toLowerCase())], method);
       if (onAccepted) connection.send(client, () => responses.closed || onAccepted());
       const context: CallContext = {
@@ -184,12 +202,12 @@ export class SimChannels {
     const finish = (error: unknown) => connection.send(client, () => end(error));
     connection.onBreak.add(onBreak);
     signal?.addEventListener("abort", cancel);
-    connection.send(server.process, () => void serve().then(finish, finish));
+    connection.send(connection.server, () => void serve().then(finish, finish));
     return {
       cancel,
       write(request: unknown): void {
         const bytes = codec.requestSerialize(request);
-        connection.send(server.process, () => requests.push(codec.requestDeserialize(bytes)));
+        connection.send(connection.server, () => requests.push(codec.requestDeserialize(bytes)));
       },
       responses: (async function* () {
         yield* responses;

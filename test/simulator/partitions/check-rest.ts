@@ -6,6 +6,7 @@ import {
   shouldRun,
 } from "../../../src/manager/orchestrator/task-queries.ts";
 import { findDuplicateAllocation } from "../../support/fakes/duplicate-allocation.ts";
+import { whyOutdated } from "./check-addresses.ts";
 import { problemsOf } from "./check-problems.ts";
 import { type Run, runName, slotName } from "./ground.ts";
 import type { Witness } from "./witness.ts";
@@ -17,6 +18,8 @@ export function whyNotAtRest(witness: Witness): string | undefined {
   if (leader === undefined) return "there is no leader";
   const node = [...view.all("node")].find(({ status }) => status?.state !== "READY_NODE");
   if (node) return `${node.id} is ${node.status?.state}`;
+  const outdated = whyOutdated(witness);
+  if (outdated) return outdated;
   const forwarder = [...view.all("task")].find(({ forwarding }) => forwarding);
   if (forwarder) return `${slotName(forwarder)} still forwards requests`;
   const short = new Set([view.byName("service", rejectedName)?.id]);

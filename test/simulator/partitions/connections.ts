@@ -49,6 +49,7 @@ export class Connection {
 /** All connections between nodes and managers, and what the managers' kernels know of them. */
 export class Connections {
   readonly #all: Connection[] = [];
+  #open: Connection[] = [];
   readonly #ground: Ground;
   readonly #timeline: Timeline;
 
@@ -57,20 +58,26 @@ export class Connections {
     this.#timeline = timeline;
   }
 
-  open(client: SimProcess, server: SimProcess, via: string | undefined): Connection {
-    const passes = () => this.#ground.connects(client.name, server.name, via);
+  /** `leadsToServer` says whether the client's packets get to the server's host. */
+  open(client: SimProcess, server: SimProcess, leadsToServer: () => boolean): Connection {
+    const sourceIp = this.#ground.ipOf(client.name);
+    const passes = () => this.#ground.holders.get(sourceIp) === client.name && leadsToServer();
     const connection = new Connection(client, server, passes, this.#timeline);
     this.#all.push(connection);
+    this.#open.push(connection);
     return connection;
   }
 
   /** The "host:port" that the server sees. */
   addressOf(connection: Connection): string {
-    return `${connection.client.name}:${this.#all.indexOf(connection) + 1}`;
+    const { client, server } = connection;
+    const ip = client.name === server.name ? "127.0.0.1" : this.#ground.ipOf(client.name);
+    return `${ip}:${this.#all.indexOf(connection) + 1}`;
   }
 
   check(): void {
-    for (const connection of this.#all) connection.check();
+    this.#open = this.#open.filter(({ state }) => state === "open");
+    for (const connection of this.#open) connection.check();
   }
 
   watchesOf(manager: string): HostWatches {
@@ -89,16 +96,13 @@ export class Connections {
         const dueMs = timeline.nowMs + 500;
         let hasAnswered = false;
         const state: HostWatch["state"] = () => {
-          hasAnswered ||= this.#ground.passes("control", manager, hostIn(address));
-          const isSilent = !hasAnswered && timeline.nowMs >= dueMs;
-          return { kind: isSilent ? "silent" : "answering", safeForMs: 0 };
+          const holder = this.#ground.holderOf(address);
+          hasAnswered ||= holder !== undefined && this.#ground.passes("control", manager, holder);
+          const unanswered = timeline.nowMs >= dueMs ? "silent" : "late";
+          return { kind: hasAnswered ? "answering" : unanswered, safeForMs: 0 };
         };
         return watch(state);
       },
     };
   }
-}
-
-export function hostIn(address: string): string {
-  return address.split(":")[0] ?? "";
 }

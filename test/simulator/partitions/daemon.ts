@@ -1,14 +1,20 @@
 import { must } from "../../../src/base/assert.ts";
 import type { Clock } from "../../../src/base/clock.ts";
 import { sleep } from "../../../src/base/clock.ts";
+import { defined } from "../../../src/base/defined.ts";
 import { ClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import type { AssignmentsMessage } from "../../../src/gen/skep/AssignmentsMessage.ts";
 import type { EndpointAssignment } from "../../../src/gen/skep/EndpointAssignment.ts";
 import type { NodeDescription } from "../../../src/gen/skep/NodeDescription.ts";
 import type { SessionMessage } from "../../../src/gen/skep/SessionMessage.ts";
+import { nodeIdOf } from "../../../src/manager/common/caller.ts";
+import { notLeader } from "../../../src/manager/common/not-leader.ts";
 import { dispatcherHandlers } from "../../../src/manager/dispatcher/dispatcher-server.ts";
 import { LeaderUpdates } from "../../../src/manager/dispatcher/leader-updates.ts";
+import { moveMember } from "../../../src/manager/membership/move-member.ts";
+import { workerImagePort } from "../../../src/model/defaults.ts";
+import type { CallContext } from "../../../src/rpc/call.ts";
 import { AdoptionChecks } from "../../../src/worker/agent/adoption-checks.ts";
 import {
   type AssignmentSet,
@@ -28,19 +34,20 @@ import { HostClock } from "../world/sim-clock.ts";
 import type { SimProcess } from "../world/sim-timeline.ts";
 import { type ChannelSurroundings, SimChannels } from "./channels.ts";
 import type { HostTasks, TaskSurroundings } from "./host-tasks.ts";
+import { type MemberHost, type MemberSurroundings, SimMember } from "./member.ts";
 import { simProbes } from "./probes.ts";
 
 const probeMs = 300;
 
-export interface DaemonSurroundings extends ChannelSurroundings, TaskSurroundings {
+export interface DaemonSurroundings
+  extends Omit<ChannelSurroundings, "members">,
+    TaskSurroundings,
+    MemberSurroundings {
   readonly managers: ReadonlyMap<number, SimManager>;
-  count(event: string): void;
 }
 
 /** What a daemon finds on its host, and leaves there. */
-export interface HostState {
-  readonly name: string;
-  readonly manager: SimManager | undefined;
+export interface HostState extends MemberHost {
   readonly volumes: SimVolumeNode | undefined;
   readonly tasks: HostTasks;
   readonly boots: number;
@@ -55,6 +62,9 @@ export class SimDaemon implements SessionListener {
   readonly clock: Clock;
   readonly reporter: Reporter;
   readonly channels: SimChannels;
+  readonly member: SimMember;
+  hasSession = false;
+  isRemoved = false;
   readonly #checks: AdoptionChecks;
   readonly #paths: PathWatch;
   readonly #host: HostState;
@@ -76,16 +86,18 @@ export class SimDaemon implements SessionListener {
     this.#description = {
       ...must(workerNode(name).description, "a description"),
       bootId: `boot ${host.boots}`,
-      dataPathAddress: `10.77.0.${world.ground.names.indexOf(name) + 1}`,
+      dataPathAddress: world.ground.ipOf(name),
+      addresses: { ips: [world.ground.ipOf(name)] },
     };
     const basics = { clock: this.clock, random: world.random, log: silentLogger };
-    const managers = [...world.managers.values()].map(({ member }) => member.address);
+    this.member = new SimMember(host, this, world);
+    const managers = () => this.member.managers();
     this.channels = new SimChannels(this.process, world, {
       ...basics,
-      managers: () => managers.filter((address) => address !== manager?.member.address),
+      managers: () => managers().filter((address) => address !== host.memberFile.advertiseAddress),
       workers: () => this.#otherWorkers(),
     });
-    const deps = { ...basics, channels: this.channels, managers: () => managers };
+    const deps = { ...basics, channels: this.channels, managers };
     this.#deps = deps;
     this.#paths = new PathWatch({
       ...basics,
@@ -113,7 +125,16 @@ export class SimDaemon implements SessionListener {
     if (manager) this.#serve(manager);
     volumes?.daemonStarted(this.clock);
     this.#paths.setAssignments(host.assignments);
+    this.member.start();
     this.clock.setTimer(0, () => this.#client.start());
+  }
+
+  assigned(): AssignmentSet {
+    return this.#host.assignments;
+  }
+
+  refreshDescription(): void {
+    this.#client.refreshDescription();
   }
 
   /** Does what events of the host set off in a real daemon. */
@@ -124,7 +145,7 @@ export class SimDaemon implements SessionListener {
     const hostState = JSON.stringify([volumes?.inventory(), this.#isShuttingDown]);
     if (hostState !== this.#hostState) this.#client.refreshDescription();
     this.#hostState = hostState;
-    const leader = this.#leaderAddress();
+    const leader = this.member.leaderAddress();
     if (leader !== undefined && leader !== this.#leader) {
       this.#news.announce(leader);
       this.#client.followLeader(leader);
@@ -134,6 +155,7 @@ export class SimDaemon implements SessionListener {
 
   connected(address: string, send: SendStatuses): void {
     if (this.channels.detours.relayTo(address)) this.#world.count("session through another node");
+    this.hasSession = true;
     this.#paths.setLeader(true);
     this.reporter.connected(send, this.#host.tasks.statuses());
     this.#leaderWatch = new AbortController();
@@ -142,20 +164,24 @@ export class SimDaemon implements SessionListener {
   }
 
   disconnected(): void {
+    this.hasSession = false;
     this.#paths.setLeader(false);
     this.reporter.disconnected();
     this.#checks.disconnected();
     this.#leaderWatch.abort();
   }
 
-  refused({ kind }: Refusal): void {
+  refused({ kind, reason }: Refusal): void {
     if (kind === "other") return;
+    if (kind === "copy") this.#world.report(`${this.#host.name} is refused as a clone: ${reason}`);
+    this.isRemoved = true;
     this.#world.count("node learnt of its removal");
     this.#take(emptyAssignmentSet);
   }
 
-  message({ missingNodes }: SessionMessage): void {
-    this.#paths.setMissing(missingNodes);
+  message(message: SessionMessage): void {
+    this.#paths.setMissing(message.missingNodes);
+    this.member.discovery.onSession(message);
   }
 
   async assignments(message: AssignmentsMessage): Promise<void> {
@@ -169,6 +195,10 @@ export class SimDaemon implements SessionListener {
   #take(set: AssignmentSet): void {
     const host = this.#host;
     host.assignments = set;
+    const routes = [...set.endpoint.values()].map(
+      (one) => [one.nodeId, one.dataPathAddress] as const,
+    );
+    this.#world.ground.routes.set(host.name, new Map(routes));
     host.tasks.assign(set.task);
     this.#checks.reconcile(set.task);
     host.volumes?.takeOrders(true, set.volume);
@@ -180,9 +210,11 @@ export class SimDaemon implements SessionListener {
   }
 
   #otherWorkers(): string[] {
-    const { name, assignments } = this.#host;
-    const known = new Set([...assignments.endpoint.values()].map(({ nodeId }) => nodeId));
-    return [...known].filter((other) => other !== name && !this.#world.servers.has(other));
+    const { name } = this.#host;
+    const { ground, servers } = this.#world;
+    return [...(ground.routes.get(name) ?? [])]
+      .filter(([other]) => other !== name && !servers.has(other))
+      .map(([, ip]) => `${ip}:${workerImagePort}`);
   }
 
   #describe(): NodeDescription {
@@ -192,26 +224,29 @@ export class SimDaemon implements SessionListener {
       ...this.#description,
       dataPaths,
       shuttingDown: this.#isShuttingDown,
-      ...(volumes && { volumes }),
+      ...defined({ volumes, movedFrom: this.#host.memberFile.movedFrom }),
     };
   }
 
-  #leaderAddress(): string | undefined {
-    const leader = this.#host.manager?.raft?.status().leaderId;
-    return this.#world.managers.get(leader ?? 0)?.member.address;
-  }
-
   #serve(manager: SimManager): void {
-    const handlers = dispatcherHandlers(
+    const dispatcher = dispatcherHandlers(
       {
         active: () => manager.leadership?.dispatcher,
-        leaderAddress: () => this.#leaderAddress(),
-        recordedAddress: (nodeId) => nodeId,
+        leaderAddress: () => this.member.leaderAddress(),
+        recordedAddress: (nodeId) => manager.store?.view().get("node", nodeId)?.status?.addr,
         readBarrier: async () => void (await manager.raft?.readIndex()),
       },
       this.#news,
       async () => await manager.leadership?.started(),
     );
+    const move = async ({ address }: { address: string }, context: CallContext) => {
+      const { raft } = manager;
+      if (!raft?.status().isLeader) throw notLeader(this.member.leaderAddress());
+      if (!this.channels.keepLink(address)) throw new ClusterError("UNAVAILABLE", "no way back");
+      const raftId = await moveMember({ nodeId: nodeIdOf(context), address }, raft);
+      return { raftId, members: raft.status().members };
+    };
+    const handlers = { ...dispatcher, move };
     this.#world.servers.set(manager.name, {
       process: this.process,
       handlersFor(nodeId) {

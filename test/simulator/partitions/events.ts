@@ -7,6 +7,7 @@ import type { SimWorld } from "../cluster/world.ts";
 import type { Ground, Run, Traffic } from "./ground.ts";
 import { runName } from "./ground.ts";
 import type { SimHost } from "./host.ts";
+import type { Leases } from "./leases.ts";
 import type { Witness } from "./witness.ts";
 import { hasHealthCheck, pick, roomFor } from "./workloads.ts";
 
@@ -42,13 +43,15 @@ export class Events {
   readonly #witness: Witness;
   readonly #ground: Ground;
   readonly #random: Random;
+  readonly #leases: Leases;
   /** The hosts that were drained or removed. */
   readonly #retired = new Set<string>();
   #lastVictim: SimHost | undefined;
   #version = 1;
   #updatedMs = 0;
 
-  constructor(witness: Witness, random: Random) {
+  constructor(witness: Witness, random: Random, leases: Leases) {
+    this.#leases = leases;
     this.#witness = witness;
     this.#world = witness.world;
     this.#ground = witness.ground;
@@ -116,10 +119,36 @@ export class Events {
         return this.#cut(["large data"], host, all);
       default:
         if (this.#ground.away.has(host.name)) return undefined;
+        if (fault === "power lost") return this.#cutPower(host, must(one[0], "another host"));
         if (fault === "daemon frozen") host.freeze(forMs);
-        else host.stop(fault === "power lost");
+        else host.stop(false);
         return { where: host.name, mend: () => host.start() };
     }
+  }
+
+  /** If addresses change, `neighbour` may reboot at the same moment, and get the host's address. */
+  #cutPower(host: SimHost, neighbour: SimHost) {
+    const ip = this.#ground.ipOf(host.name);
+    this.#powerOff(host);
+    const isIdle = !this.#ground.away.has(neighbour.name);
+    if (this.#leases.isDynamic && isIdle && this.#random.float() < 0.5) {
+      this.#powerOff(neighbour);
+      const offMs = randomInteger(this.#random, 1_000, 8_000);
+      this.#world.timeline.plan(offMs, undefined, "boot", () => this.#boot(neighbour, ip));
+    }
+    return { where: host.name, mend: () => this.#boot(host) };
+  }
+
+  #powerOff(host: SimHost): void {
+    this.#ground.tell(`off: ${host.name}`);
+    host.stop(true);
+    this.#leases.release(host.name);
+  }
+
+  #boot(host: SimHost, ip?: string): void {
+    this.#ground.tell(`boot: ${host.name}`);
+    this.#leases.renew(host.name, ip);
+    host.start();
   }
 
   #cut(kinds: readonly Traffic[], { name }: SimHost, others: readonly SimHost[]) {
@@ -171,11 +200,8 @@ export class Events {
     this.#world.count(kind);
     ground.tell(`${kind}: ${host.name}`);
     if (isOrderly) host.shutDown();
-    timeline.plan(isOrderly ? shutdownMs : 0, undefined, "power off", () => host.stop(true));
-    timeline.plan(shutdownMs + offMs, undefined, "boot", () => {
-      ground.tell(`boot: ${host.name}`);
-      host.start();
-    });
+    timeline.plan(isOrderly ? shutdownMs : 0, undefined, "power off", () => this.#powerOff(host));
+    timeline.plan(shutdownMs + offMs, undefined, "boot", () => this.#boot(host));
   }
 
   #crash(isVictim: (host: string) => boolean): void {
@@ -222,7 +248,8 @@ export class Events {
     const { name, manager } =
       this.#random.float() < 0.5 ? this.#pickVictim() : (this.#lastVictim ?? this.#pickVictim());
     if (this.#retired.size + 1 === this.#ground.names.length) return;
-    if (change === "node removal" && manager) return;
+    // Nobody tells a removed node the managers' new addresses, so it might never learn of its removal.
+    if (change === "node removal" && (manager || this.#leases.isDynamic)) return;
     this.#retired.add(name);
     for (const { id } of this.#witness.services) this.#witness.target(id);
     if (change === "drain") this.#ask(change, name, setAvailability(name, "DRAIN"));

@@ -1,8 +1,13 @@
+import { splitHostPort } from "../../../src/base/ip.ts";
 import type { Task } from "../../../src/gen/skep/Task.ts";
+import { defaultSwarmPort, workerImagePort } from "../../../src/model/defaults.ts";
 import type { Timeline } from "../world/sim-timeline.ts";
 
 /** How often the hosts act, and the promise is checked. */
 export const tickMs = 250;
+
+/** The name of all machines that have taken a freed address. They are nodes of another swarm. */
+export const stranger = "a stranger";
 
 /** What a fault drops on the way from one host to another. */
 export type Traffic = "control" | "data" | "large data";
@@ -33,6 +38,11 @@ export class Ground {
   /** The hosts that have begun an orderly shutdown. */
   readonly shuttingDown = new Set<string>();
   cuts: readonly Cut[] = [];
+  /** Who has each IP address. A host that is off keeps its address until another machine takes it. */
+  readonly holders = new Map<string, string>();
+  /** For each host, the addresses to which its assignments send the data for other hosts. */
+  readonly routes = new Map<string, ReadonlyMap<string, string>>();
+  readonly #ips = new Map<string, string>();
   readonly runs: Run[] = [];
   /** The tasks that have a network namespace, which outlasts a crash until the daemon removes it. */
   readonly sandboxes = new Set<string>();
@@ -54,11 +64,49 @@ export class Ground {
     return this.away.get(host) !== "off";
   }
 
-  /** Whether a packet arrives, and its answer too. */
+  /** The address that the host has, or had last. */
+  ipOf(host: string): string {
+    const ip = this.#ips.get(host);
+    return ip ?? this.assign(host, `10.77.0.${this.#ips.size + 1}`);
+  }
+
+  /** Gives a host an address instead of its previous one, and returns it. */
+  assign(host: string, ip: string): string {
+    const before = this.#ips.get(host) ?? "";
+    if (this.holders.get(before) === host) this.holders.delete(before);
+    this.#ips.set(host, ip);
+    this.holders.set(ip, host);
+    return ip;
+  }
+
+  /** The "ip:port" at which the host's daemon listens. */
+  addressOf(host: string): string {
+    return `${this.ipOf(host)}:${host.startsWith("m") ? defaultSwarmPort : workerImagePort}`;
+  }
+
+  /** The machine that has the IP address of an "ip:port". */
+  holderOf(address: string): string | undefined {
+    return this.holders.get(splitHostPort(address, 0).host);
+  }
+
+  /** The host whose daemon would accept a connection to an "ip:port". */
+  listenerAt(address: string): string | undefined {
+    const host = this.holderOf(address);
+    return host && host !== stranger && this.addressOf(host) === address ? host : undefined;
+  }
+
+  /** Whether the assignments of `from` have no outdated address of `to`. */
+  hasRoute(from: string, to: string): boolean {
+    const ip = this.routes.get(from)?.get(to);
+    return ip === undefined || from === to || this.holders.get(ip) === to;
+  }
+
+  /** Whether a packet arrives, and its answer too. A control packet must have been sent to the right address. */
   passes(traffic: Traffic, a: string, b: string): boolean {
     const drops = (cut: Cut) =>
       (cut.traffic === traffic || (cut.traffic === "data" && traffic === "large data")) &&
       ((cut.from === a && cut.to === b) || (cut.from === b && cut.to === a));
+    if (traffic !== "control" && !(this.hasRoute(a, b) && this.hasRoute(b, a))) return false;
     return this.isOn(a) && this.isOn(b) && !this.cuts.some(drops);
   }
 

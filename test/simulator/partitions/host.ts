@@ -1,10 +1,12 @@
 import { must } from "../../../src/base/assert.ts";
+import type { MemberState } from "../../../src/daemon/state/member-file.ts";
 import type { EndpointAssignment } from "../../../src/gen/skep/EndpointAssignment.ts";
 import { emptyAssignmentSet } from "../../../src/worker/agent/assignment-set.ts";
 import type { SimManager } from "../cluster/manager.ts";
 import type { SimVolumeNode } from "../cluster/volume-node.ts";
 import { type DaemonSurroundings, type HostState, SimDaemon } from "./daemon.ts";
 import { HostTasks } from "./host-tasks.ts";
+import { firstMemberFile } from "./member.ts";
 
 /** A host whose containers and balancing rules go on without its daemon. */
 export class SimHost implements HostState {
@@ -14,6 +16,7 @@ export class SimHost implements HostState {
   readonly tasks: HostTasks;
   assignments = emptyAssignmentSet;
   backends: readonly EndpointAssignment[] = [];
+  memberFile: MemberState;
   boots = 0;
   daemon: SimDaemon | undefined;
   readonly #world: DaemonSurroundings;
@@ -21,6 +24,7 @@ export class SimHost implements HostState {
   constructor(name: string, world: DaemonSurroundings, volumes: SimVolumeNode | undefined) {
     this.name = name;
     this.manager = [...world.managers.values()].find((one) => one.name === name);
+    this.memberFile = firstMemberFile(name, world.ground.ipOf(name), [...world.managers.values()]);
     this.volumes = volumes;
     this.tasks = new HostTasks(name, world, volumes);
     this.#world = world;
@@ -32,6 +36,13 @@ export class SimHost implements HostState {
     this.#world.ground.away.delete(this.name);
     this.manager?.start();
     this.daemon ??= new SimDaemon(this, this.#world);
+  }
+
+  /** Whether the daemon would dial the other host's daemon at the right address. */
+  hasAddressOf(other: string): boolean {
+    const { ground, servers } = this.#world;
+    if (!servers.has(other)) return ground.hasRoute(this.name, other);
+    return this.daemon?.member.managers().includes(ground.addressOf(other)) ?? false;
   }
 
   freeze(forMs: number): void {

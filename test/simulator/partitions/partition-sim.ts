@@ -5,19 +5,22 @@ import type { ServiceSpec } from "../../../src/gen/skep/ServiceSpec.ts";
 import { isUnassigned } from "../../../src/manager/orchestrator/task-queries.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 import { workerNode } from "../cluster/agent.ts";
+import type { ManagerNetworking, Mistake } from "../cluster/manager.ts";
 import { profileOf } from "../cluster/profile.ts";
 import { backUp, type Request, setAvailability } from "../cluster/volume-client.ts";
 import { VolumeOracle } from "../cluster/volume-oracle.ts";
 import { healedMaxMs, SimWorld, type WorldOptions } from "../cluster/world.ts";
+import { AddressCheck } from "./check-addresses.ts";
 import { ProblemCheck } from "./check-problems.ts";
 import { checkRequests } from "./check-requests.ts";
 import { whyNotAtRest } from "./check-rest.ts";
 import { RunCheck } from "./check-runs.ts";
 import { Connections } from "./connections.ts";
 import { Dependencies } from "./dependencies.ts";
-import { changes, controlFaults, Events, otherFaults, shutdownMs } from "./events.ts";
+import { changes, controlFaults, Events, type Fault, otherFaults, shutdownMs } from "./events.ts";
 import { Ground, tickMs } from "./ground.ts";
 import { SimHost } from "./host.ts";
+import { Leases } from "./leases.ts";
 import { Witness } from "./witness.ts";
 import {
   describeService,
@@ -29,6 +32,9 @@ import {
   volumeName,
 } from "./workloads.ts";
 
+/** The time in which discovery notices that nothing is missing any more, and in which an election would start it. */
+const quietMs = 8_000;
+
 /** Up to five hosts with a few services, and time to heal after faults and changes, or after a restart of all hosts. */
 export class PartitionSim {
   readonly world: SimWorld;
@@ -36,41 +42,63 @@ export class PartitionSim {
   readonly #random: Random;
   readonly #ground: Ground;
   readonly #connections: Connections;
+  readonly #leases: Leases;
+  readonly #mistake: Mistake | undefined;
   readonly #hosts: SimHost[] = [];
   #check = (): void => {};
 
   constructor(options: WorldOptions) {
-    const hostWatchesOf = (manager: string) => this.#connections.watchesOf(manager);
-    this.world = new SimWorld({ ...options, hostWatchesOf }, (random) => ({
+    this.#mistake = options.mistake;
+    const networkingOf = (manager: string) => this.#networkingOf(manager);
+    this.world = new SimWorld({ ...options, networkingOf }, (random) => ({
       ...profileOf(random, false),
-      managers: random.float() < 0.7 ? 1 : 3,
+      managers: pick(random, [1, 1, 1, 1, 1, 2, 2, 3, 3, 3]),
       workers: 0,
       snapshotEntries: 1_000,
       wallSkewMs: 0,
     }));
     // The scenario has numbers of its own, so that it stays the same when the product draws more or fewer.
-    this.#random = seededRandom(randomInteger(this.world.surroundings().random, 1, 2 ** 30));
+    const seed = randomInteger(this.world.surroundings().random, 1, 2 ** 30);
+    this.#random = seededRandom(seed);
     this.#ground = new Ground(this.world.timeline);
+    this.#leases = new Leases(this.world, this.#ground, seededRandom(seed + 3));
     this.#connections = new Connections(this.#ground, this.world.timeline);
   }
 
   async run(): Promise<void> {
     try {
       const witness = await this.#setUp();
-      const checks = [new RunCheck(witness), new ProblemCheck(witness)];
+      const { isDynamic } = this.#leases;
+      const checks = [
+        new RunCheck(witness),
+        new ProblemCheck(witness),
+        ...(isDynamic ? [new AddressCheck(witness)] : []),
+      ];
       const dependencies = new Dependencies(witness);
       this.#check = () => {
         dependencies.step();
         checkRequests(witness);
         for (const one of checks) one.check();
       };
-      const events = new Events(witness, this.#random);
-      await this.world.pass(witness.isColdStart ? this.#planColdStart(events) : this.#plan(events));
+      const events = new Events(witness, this.#random, this.#leases);
+      await this.world.pass(
+        witness.isColdStart ? this.#planColdStart(witness, events) : this.#plan(events),
+      );
       await this.#untilAtRest(witness);
+      if (isDynamic) await this.#expectNoDiscovery(witness);
       if (witness.isColdStart) await this.#rebalanceAfterDrain(witness);
     } catch (error) {
       throw new Error([errorMessage(error), ...this.#ground.story].join("\n"), { cause: error });
     }
+  }
+
+  #networkingOf(manager: string): ManagerNetworking {
+    const daemon = () => this.#hosts.find(({ name }) => name === manager)?.daemon;
+    return {
+      address: this.#ground.addressOf(manager),
+      resolveAddress: (member) => daemon()?.member.discovery.book.resolve(member) ?? member.address,
+      hosts: this.#connections.watchesOf(manager),
+    };
   }
 
   async #setUp(): Promise<Witness> {
@@ -81,11 +109,11 @@ export class PartitionSim {
     const size = randomInteger(this.#random, Math.max(2, managers.length), 5);
     const workers = Array.from({ length: size - managers.length }, (_, at) => `w${at + 1}`);
     const names = [...managers, ...workers];
-    const isColdStart = this.#random.float() < 0.3;
+    const isColdStart = this.#random.float() < (this.#leases.isDynamic ? 0.5 : 0.3);
     const specs = randomServices(this.#random, names, isColdStart);
     if (specs.some(({ task }) => task?.container?.mounts.length))
       world.addVolumes(new VolumeOracle(world.report, world.count));
-    world.count(managers.length === 1 ? "one manager" : "three managers");
+    world.count(`managers: ${managers.length}`);
     ground.story.push(`hosts: ${names.join(", ")}`);
     await world.pass(1_000);
     await this.#request(async (control, store) => {
@@ -97,6 +125,8 @@ export class PartitionSim {
       ground,
       connections: this.#connections,
       servers: new Map(),
+      members: new Map(),
+      mistake: this.#mistake,
     };
     for (const name of names)
       this.#hosts.push(new SimHost(name, surroundings, world.volumes?.addNode(name)));
@@ -114,7 +144,8 @@ export class PartitionSim {
     for (const { id } of witness.services) {
       const hosts = ground.running(id).map(({ host }) => host);
       if (waiting.length === 0) witness.initialHosts.set(id, hosts);
-      if (hosts.length === 0) witness.target(id);
+      // After a cold start, tasks that have been waiting may get the memory of any service.
+      if (hosts.length === 0 || (isColdStart && waiting.length > 0)) witness.target(id);
     }
     if (!isColdStart && reservedBytesOf(specs[0]?.task) > 0)
       await this.#createServices(witness, [rejectedService(pick(this.#random, names))]);
@@ -129,6 +160,23 @@ export class PartitionSim {
       await this.world.pass(1_000);
     }
     await this.#untilAtRest(witness);
+  }
+
+  /** Checks that no node of a healthy cluster searches, not even when the leader changes. */
+  async #expectNoDiscovery({ leader }: Witness): Promise<void> {
+    const { world } = this;
+    await world.pass(quietMs);
+    const sinceMs = world.timeline.nowMs;
+    if (world.members.managers.size > 1) {
+      this.#ground.tell("the leader hands over");
+      await world.settled(leader?.raft?.transferLeadership());
+      world.count("election in a healthy cluster");
+    }
+    await world.pass(quietMs);
+    const host = this.#hosts.find(({ daemon }) =>
+      daemon?.member.dials.some(({ atMs }) => atMs > sinceMs),
+    );
+    if (host) throw new Error(`${host.name} searches for nodes, though none is missing`);
   }
 
   /** Moves tasks that still remember their origins, which must not draw them back. */
@@ -148,7 +196,7 @@ export class PartitionSim {
   }
 
   /** Restarts all hosts, together or one after the other. Returns the time until the last one has booted. */
-  #planColdStart(events: Events): number {
+  #planColdStart(witness: Witness, events: Events): number {
     const random = this.#random;
     const isOrderly = random.float() < 0.5;
     const [withinMs, offMaxMs] = [
@@ -164,7 +212,15 @@ export class PartitionSim {
       this.world.timeline.plan(atMs, undefined, "event", () =>
         events.restart(host, isOrderly, offMs),
       );
-      return atMs + shutdownMs + offMs;
+      const bootMs = atMs + shutdownMs + offMs;
+      if (!this.#leases.isDynamic || random.float() > 0.15) return bootMs;
+      // The host may move again before its first new address is recorded.
+      const againMs = bootMs + randomInteger(random, 100, 20_000);
+      this.world.timeline.plan(againMs, undefined, "event", () => {
+        witness.initialHosts.clear();
+        events.restart(host, false, offMs / 4);
+      });
+      return againMs + shutdownMs + offMs / 4;
     });
     return Math.max(...bootsMs);
   }
@@ -178,10 +234,12 @@ export class PartitionSim {
       this.operations += 1;
       this.world.timeline.plan(atMs, undefined, "event", act);
     };
+    const { isDynamic } = this.#leases;
+    const powerLosses = Array<Fault>(isDynamic ? 10 : 1).fill("power lost");
     const faults =
-      random.float() < 0.35
+      random.float() < 0.35 && !isDynamic
         ? controlFaults
-        : [...controlFaults, ...otherFaults, "power lost" as const];
+        : [...controlFaults, ...otherFaults, ...powerLosses];
     let endMs = 0;
     for (const _ of times(2, 4)) {
       const atMs = randomInteger(random, 2_000, endMs + 4_000);
@@ -221,10 +279,12 @@ export class PartitionSim {
     const ground = this.#ground;
     network.mend();
     for (const from of this.#hosts) {
+      const members = from.manager?.raft?.status().members;
       for (const to of this.#hosts) {
+        const address = members?.find(({ nodeId }) => nodeId === to.name)?.address;
         const isRaft = from !== to && from.manager && to.manager;
         const works = isRaft
-          ? from.daemon?.channels.keepLink(to.manager.member.address)
+          ? address && from.daemon?.channels.keepLink(address) === to.name
           : ground.passes("control", from.name, to.name);
         if (!works) network.cut(from.name, to.name);
       }

@@ -67,14 +67,15 @@ export class Witness {
 
   /** Begins a round of checks. */
   look(): void {
-    const { leader, ground } = this;
+    const { leader } = this;
     const view = leader?.store?.view();
     if (view && view.index > this.view.index) this.view = view;
     this.#wrongBefore = this.#wrongSinceMs;
     this.#wrongSinceMs = new Map();
     this.#tell("the leader", leader?.name ?? "missing");
-    for (const name of ground.names) {
-      const way = leader && this.#wayBetween(name, leader.name);
+    for (const host of this.hosts) {
+      const { name } = host;
+      const way = leader && this.#wayBetween(host, leader.name);
       if (!way) this.#ways.delete(name);
       else if (this.#ways.get(name)?.way !== way)
         this.#ways.set(name, { way, sinceMs: this.world.timeline.nowMs });
@@ -163,11 +164,14 @@ export class Witness {
     this.targeted.add(serviceId);
   }
 
-  #wayBetween(host: string, leader: string): string | undefined {
+  #wayBetween(host: SimHost, leader: string): string | undefined {
     const { ground } = this;
-    if (ground.away.has(host)) return undefined;
-    if (ground.passes("control", host, leader)) return leader;
-    const relays = ground.relays(host, leader).filter((via) => this.isMember(via));
+    if (ground.away.has(host.name) || !host.hasAddressOf(leader)) return undefined;
+    if (ground.passes("control", host.name, leader)) return leader;
+    const relays = this.hosts
+      .filter(({ name }) => ground.relays(host.name, leader).includes(name) && this.isMember(name))
+      .filter((via) => host.hasAddressOf(via.name) && via.hasAddressOf(leader))
+      .map(({ name }) => name);
     return relays.length > 0 ? `${leader} through ${relays}` : undefined;
   }
 
