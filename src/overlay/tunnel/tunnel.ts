@@ -11,6 +11,7 @@ import {
   namespaceExists,
   removeNamespaceFile,
 } from "../../network/kernel/namespace-file.ts";
+import { ConfiguredEndpoints } from "./configured-endpoints.ts";
 import { FirstHandshakes } from "./first-handshakes.ts";
 import {
   type DeviceSettings,
@@ -42,6 +43,7 @@ export class Tunnel {
   readonly handshakes: FirstHandshakes;
   readonly #options: TunnelOptions;
   readonly #device: WireguardDevice;
+  readonly #endpoints: ConfiguredEndpoints;
   readonly #run = new CoalescedRun(() => this.#sync());
   #desired: TunnelState | undefined;
   #applied: TunnelState | undefined;
@@ -53,6 +55,7 @@ export class Tunnel {
   constructor(options: TunnelOptions) {
     this.#options = options;
     this.#device = new WireguardDevice(options);
+    this.#endpoints = new ConfiguredEndpoints(`${options.namespace}.endpoints`);
     this.handshakes = new FirstHandshakes({ ...options, device: this.#device });
   }
 
@@ -118,6 +121,7 @@ export class Tunnel {
     this.#problem = undefined;
     this.#silentPeers = [];
     await this.#device.remove();
+    await this.#endpoints.remove();
     removeNamespaceFile(this.path);
   }
 
@@ -127,7 +131,7 @@ export class Tunnel {
     try {
       this.ensure();
       const cached = this.#verify ? undefined : this.#applied;
-      const configured = (this.#applied ?? desired).peers;
+      const configured = this.#applied?.peers ?? this.#endpoints.restore(desired.peers);
       this.#verify = false;
       this.#applied = undefined; // The device's state is unknown until this sync succeeds.
       const observed = cached ?? (await this.#observe(configured));
@@ -137,6 +141,7 @@ export class Tunnel {
       this.#device.watch(() => this.#restart());
       const before: Peers = canReuseDevice ? observed.peers : new Map();
       await this.#device.changePeers(desired.peers, before);
+      await this.#endpoints.save(desired.peers);
       // Look for silent peers after rereading the device, and when the last pending handshake ends.
       const shouldCheckPeers = cached === undefined || this.handshakes.isBusy;
       await this.handshakes.poll(desired, before);
