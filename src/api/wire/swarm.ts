@@ -58,8 +58,8 @@ export interface ReconnectJson {
 
 /** The response of POST /swarm/reconnect. */
 export interface ReconnectResultJson {
-  /** The nodes that have answered at `RemoteAddrs`. */
-  Nodes: { NodeID: string; Role: "manager" | "worker"; Addr: string }[];
+  /** The nodes that have answered at `RemoteAddrs`, and whether they have the same leader. */
+  Nodes: { NodeID: string; Role: "manager" | "worker"; Addr: string; Connected: boolean }[];
   /** Those of `RemoteAddrs` at which no node of the swarm has answered. */
   Silent: string[];
   /** Whether the node has a session with the leader. */

@@ -28,10 +28,18 @@ async function reconnect(
   );
   for (const { NodeID, Role, Addr } of Nodes) session.print(`Found ${Role} ${NodeID} at ${Addr}.`);
   for (const address of Silent) session.warn(`no other node of this swarm answers at ${address}`);
-  if (Connected) session.print("This node is connected to the leader.");
-  else {
+  if (!Connected) {
     session.warn(
       "this node has no leader yet: more than half of the managers must run and know each other's addresses; start the missing ones, or give their addresses to this command",
+    );
+    return;
+  }
+  session.print("This node is connected to the leader.");
+  for (const { Role, Addr } of Nodes.filter((node) => !node.Connected)) {
+    session.warn(
+      Role === "worker"
+        ? `the worker at ${Addr} has not connected to that leader: run this command there, with the address of a manager`
+        : `the manager at ${Addr} does not follow that leader. If it belongs to a restored swarm, stop the old managers first; otherwise run this command there`,
     );
   }
 }

@@ -162,8 +162,8 @@ async function finish(
   else {
     session.print(
       [
-        "Workers that know this address reconnect automatically. On each of the others, run the",
-        'command that "skep swarm join-token worker" prints; their containers keep running.',
+        "Workers that know this address reconnect automatically. On each of the others, run",
+        '"skep swarm reconnect" with this address; their containers keep running.',
         'On each former manager, run "skep swarm leave --force" and join the swarm again. Then',
         'remove its old entry with "skep node rm".',
       ].join("\n"),

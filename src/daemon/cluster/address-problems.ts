@@ -14,6 +14,8 @@ export interface AddressCheckInputs {
   /** The members of Raft at their recorded addresses; none on a worker. */
   readonly managers: readonly { readonly nodeId: string; readonly address: string }[];
   readonly hasSession: boolean;
+  /** The address of a manager that may be an outdated copy. */
+  readonly unfollowedManager?: string | undefined;
 }
 
 export function addressProblemsOf(member: NodeRunner | undefined): HostProblem[] {
@@ -26,6 +28,7 @@ export function addressProblemsOf(member: NodeRunner | undefined): HostProblem[]
       interfaces: networkInterfaces(),
       managers,
       hasSession,
+      unfollowedManager: member.unfollowedManager,
     }),
     ...(member.isNewManager ? [joinProblem(member.state)] : []),
   ];
@@ -43,7 +46,7 @@ function joinProblem({ advertiseAddress }: MemberState): HostProblem {
 
 /** The problems caused by a change of the host's address that the daemon cannot repair by itself. */
 export function addressProblems(inputs: AddressCheckInputs): HostProblem[] {
-  const { state, interfaces, hasSession } = inputs;
+  const { state, interfaces, hasSession, unfollowedManager } = inputs;
   const { advertiseAddress, movedFrom } = state;
   const problems = lostAddresses(state, interfaces).map((ip) => ({
     problem: `this host no longer has the node's address ${ip}`,
@@ -51,7 +54,16 @@ export function addressProblems(inputs: AddressCheckInputs): HostProblem[] {
       "Other nodes cannot reach this one, so its overlay networks and published ports do not work.",
     remedy: `give the host this address again, or ${replacementAdvice(ip, inputs)}`,
   }));
-  if (movedFrom === undefined || hasSession) return problems;
+  if (hasSession) return problems;
+  if (unfollowedManager !== undefined) {
+    problems.push({
+      problem: `the swarm's only manager answers at ${unfollowedManager}, but may be an outdated copy, such as a snapshot of its machine`,
+      effect: "This node does not follow it, and counts as down there.",
+      remedy: `start the original if it exists; otherwise run "skep swarm reconnect ${unfollowedManager}" here, which removes the tasks that this manager does not know, with their anonymous volumes`,
+    });
+    return problems;
+  }
+  if (movedFrom === undefined) return problems;
   problems.push({
     problem: `this node has moved from ${movedFrom} to ${advertiseAddress}, and has not found a leader`,
     effect: "It gets no changes, and counts as down.",

@@ -1,7 +1,7 @@
 import { splitHostPort } from "../../base/ip.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import type { ManagerAddress } from "../../rpc/discovery/announcement.ts";
+import type { Departure, ManagerAddress } from "../../rpc/discovery/announcement.ts";
 import type { DiscoveryState } from "../../rpc/discovery/discovery-loop.ts";
 import { versionOf } from "../../store/objects.ts";
 
@@ -15,13 +15,15 @@ export interface RecordedCluster {
   readonly managers: readonly ManagerAddress[];
   /** The data path addresses of the nodes that share a network with this one. */
   readonly dataPathAddresses: readonly string[];
+  /** The Raft index of this node's registration with the leader. */
+  readonly sessionIndex: number;
   /** The tasks that are assigned to this node. */
   readonly tasks: Iterable<Task>;
   /** Undefined unless a manager runs on this node. */
   readonly manager:
     | {
         readonly hasLeader: boolean;
-        readonly logIndex: number;
+        readonly departures: readonly Departure[];
         readonly members: readonly ManagerAddress[];
         readonly nodes: readonly Node[];
       }
@@ -49,9 +51,12 @@ export function discoveryStateOf(cluster: RecordedCluster): DiscoveryState {
   ];
   const isIsolatedManager =
     manager !== undefined && (!manager.hasLeader || !others.some(isConnected));
-  const seenIndex = [...cluster.tasks].reduce((max, task) => Math.max(max, versionOf(task)), 0);
-  const logIndex = manager?.logIndex ?? 0;
-  return { managers, hosts, isIncomplete, isIsolatedManager, logIndex, seenIndex };
+  const seenIndex = [...cluster.tasks].reduce(
+    (max, task) => Math.max(max, versionOf(task)),
+    cluster.sessionIndex,
+  );
+  const departures = manager?.departures ?? [];
+  return { managers, hosts, isIncomplete, isIsolatedManager, departures, seenIndex };
 }
 
 function isConnected({ status }: Node): boolean {

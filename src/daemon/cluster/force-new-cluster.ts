@@ -6,6 +6,7 @@ import type { InitSwarmOptions } from "../../rest/backend.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
 import type { RequestedAddresses } from "../config/addresses.ts";
 import type { MemberState } from "../state/member-file.ts";
+import { withDeparture } from "./departures.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
 import { chooseOwnAddresses } from "./own-addresses.ts";
 
@@ -67,9 +68,12 @@ export function forcedManagerState(
     options.advertiseAddress === "" &&
     options.dataPathAddress === "" &&
     listen === state.listenAddress;
+  const chosen = chooseOwnAddresses(addresses, config);
+  const hasMoved = chosen.advertiseAddress !== state.advertiseAddress;
   return {
     ...state,
-    ...chooseOwnAddresses(addresses, config),
+    ...chosen,
+    ...(hasMoved && { movedFrom: state.advertiseAddress, departures: withDeparture(state) }),
     ...(keepsAddresses && { origins: state.origins }),
     // With a new id, messages that the other managers still send to the old one are refused.
     raftId: newRaftId(new Set([state.raftId]), random),

@@ -71,6 +71,8 @@ export interface ManagerHostDeps
    * had acknowledged.
    */
   readonly onRefused: (reason: string) => void;
+  /** Called with the last index of the log at the start, before the manager runs its loops. */
+  readonly onRaftBooted: (bootIndex: number) => Promise<void>;
   /** Called with the "host:port" of each new leader. */
   readonly onLeader: (address: string) => void;
 }
@@ -143,6 +145,9 @@ export async function startManagerHost(
           });
           closing.push(async () => unsubscribe());
           releaseLinks?.();
+          await deps.onRaftBooted(raft.status().bootIndex).catch((error: unknown) => {
+            log.warn({ err: errorMessage(error) }, "could not store this node's addresses");
+          });
           return raft;
         },
       },

@@ -14,11 +14,13 @@ import {
   serveDiscovery,
 } from "../../rpc/discovery/exchange-announcements.ts";
 import type { RpcServer } from "../../rpc/server/rpc-server.ts";
+import { versionOf } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import type { Refusal } from "../../worker/agent/refusal.ts";
 import type { Worker } from "../../worker/worker.ts";
 import { storedManagers } from "../state/member-file.ts";
 import type { SwarmMember } from "../state/swarm-view.ts";
+import { departuresOf } from "./departures.ts";
 import { discoveryStateOf } from "./discovery-state.ts";
 import type { MemberRecord } from "./member-record.ts";
 
@@ -41,12 +43,15 @@ export class NodeDiscovery {
   readonly #loop: DiscoveryLoop;
   /** The managers as the leader has last sent them, or as they were stored. */
   #recorded: readonly ManagerAddress[];
+  /** The last session, and the value of `MemberState.sessionIndex` for it. */
+  #session: { readonly id: string; readonly index: number | undefined };
 
   constructor(deps: NodeDiscoveryDeps) {
     const { record, stopping } = deps;
     const { nodeId } = record.state;
     this.#deps = deps;
     this.#recorded = storedManagers(record.state);
+    this.#session = { id: "", index: record.state.sessionIndex };
     this.book = new AddressBook(() => ({ nodeId, address: record.state.advertiseAddress }));
     this.book.onChange(() => this.#saveInBackground());
     this.#loop = new DiscoveryLoop({
@@ -92,7 +97,16 @@ export class NodeDiscovery {
     const managers = message.managers.flatMap(({ peer }) => peer ?? []);
     if (managers.length === 0) return;
     this.#recorded = managers;
+    const { sessionId: id, node } = message;
+    const hasOnlyManager = managers.length === 1 && managers[0]?.nodeId !== node?.id;
+    if (id !== this.#session.id || this.#session.index === undefined || !hasOnlyManager)
+      this.#session = { id, index: hasOnlyManager && node ? versionOf(node) : undefined };
     this.#saveInBackground();
+  }
+
+  /** See `DiscoveryLoop.unfollowed`. */
+  get unfollowed(): string | undefined {
+    return this.#loop.unfollowed;
   }
 
   /** Must be called when the node's advertised address has changed. */
@@ -137,11 +151,12 @@ export class NodeDiscovery {
       hasSession: worker.hasSession,
       managers: this.#recorded,
       dataPathAddresses: endpoints.map(({ dataPathAddress }) => dataPathAddress),
+      sessionIndex: this.#session.index ?? 0,
       tasks: worker.assigned().task.values(),
       manager: raft &&
         view && {
           hasLeader: raft.leaderId !== 0,
-          logIndex: raft.lastIndex,
+          departures: departuresOf(record.state, raft.bootIndex),
           members: raft.recordedMembers,
           nodes: [...view.all("node")],
         },
@@ -158,8 +173,12 @@ export class NodeDiscovery {
   async #save(): Promise<void> {
     const { record, stopping } = this.#deps;
     const knownManagers = this.managers();
-    const isStored = JSON.stringify(knownManagers) === JSON.stringify(storedManagers(record.state));
+    const sessionIndex = this.#session.index;
+    const isStored =
+      JSON.stringify(knownManagers) === JSON.stringify(storedManagers(record.state)) &&
+      sessionIndex === record.state.sessionIndex;
     if (isStored || stopping.aborted) return;
-    await record.change({ knownManagers, managers: knownManagers.map(({ address }) => address) });
+    const managers = knownManagers.map(({ address }) => address);
+    await record.change({ knownManagers, managers, sessionIndex });
   }
 }

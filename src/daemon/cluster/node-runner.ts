@@ -1,3 +1,4 @@
+import { networkInterfaces } from "node:os";
 import { runAll } from "../../base/async/run-all.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
@@ -11,7 +12,7 @@ import type { TlsIdentity } from "../../rpc/credentials.ts";
 import type { Contact } from "../../rpc/discovery/announcement.ts";
 import { contactNode } from "../../rpc/discovery/exchange-announcements.ts";
 import type { Refusal } from "../../worker/agent/refusal.ts";
-import type { StoredAddresses } from "../config/address-origins.ts";
+import { lostAddresses, type StoredAddresses } from "../config/address-origins.ts";
 import { CurrentIdentity } from "../keys/current-identity.ts";
 import type { MemberState } from "../state/member-file.ts";
 import { AddressFollower, detectAddresses } from "./address-follower.ts";
@@ -56,6 +57,7 @@ export class NodeRunner {
     this.#addresses = new AddressFollower({
       node: this,
       record,
+      isAddressLost: () => lostAddresses(record.state, networkInterfaces()).length > 0,
       detect: () => detectAddresses(this),
       onMoved: () => this.#discovery.onMoved(),
       stopping,
@@ -201,6 +203,11 @@ export class NodeRunner {
   /** Exchanges the managers' addresses with the nodes at these host:port addresses, and returns those that answer. */
   async contact(addresses: readonly string[]): Promise<Contact[]> {
     return await this.#discovery.contact(addresses);
+  }
+
+  /** The address of a manager that this node does not follow, because it may be an outdated copy. */
+  get unfollowedManager(): string | undefined {
+    return this.#discovery.unfollowed;
   }
 
   /** Advertises other addresses from now on. The listen address must be unchanged. */

@@ -1,9 +1,10 @@
 import { networkInterfaces } from "node:os";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { ClusterError, failedPrecondition, invalidArgument } from "../../base/errors.ts";
-import { formatHostPort, splitHostPort } from "../../base/ip.ts";
+import { formatHostPort, isLoopback, splitHostPort } from "../../base/ip.ts";
 import { defaultSwarmPort, workerImagePort } from "../../model/defaults.ts";
 import type { ReconnectOptions, ReconnectResult } from "../../rest/backend/swarm-reconnect.ts";
+import type { Contact } from "../../rpc/discovery/announcement.ts";
 import { originsOf, type StoredAddresses } from "../config/address-origins.ts";
 import { chooseAddresses, type Interfaces, isWildcard } from "../config/addresses.ts";
 import { forcedAddresses } from "./force-new-cluster.ts";
@@ -36,14 +37,29 @@ export async function reconnect(
     contacts.some(({ address }) => addresses.includes(address)) ? [] : text,
   );
   if (targets.size > 0 && contacts.length === 0) {
-    const text = `no other node of this swarm answers at ${silent.join(", ")}: check the address, that skepd runs there and is unlocked, and that firewalls allow ${defaultSwarmPort}/tcp to a manager and ${workerImagePort}/tcp to a worker`;
+    const text = `no other node of this swarm answers at ${silent.join(", ")}: check the address, that skepd runs there and is unlocked, and that firewalls allow ${defaultSwarmPort}/tcp to a manager and ${workerImagePort}/tcp to a worker. If that node's certificate has expired, run this command there instead`;
     throw new ClusterError("UNAVAILABLE", text);
   }
   if (moved !== undefined) await node.moveTo(moved);
-  const isConnected = () => node.worker()?.hasSession === true;
+  const hasSession = () => node.worker()?.hasSession === true;
+  const isDone = () => hasSession() && contacts.every((contact) => isInSameSwarm(node, contact));
   const untilMs = clock.monotonic() + sessionWaitMs;
-  while (!isConnected() && clock.monotonic() < untilMs) await sleep(clock, pollMs, signal);
-  return { contacts, silent, isConnected: isConnected() };
+  while (!isDone() && clock.monotonic() < untilMs) await sleep(clock, pollMs, signal);
+  return {
+    contacts: contacts.map((contact) => ({
+      ...contact,
+      isConnected: isInSameSwarm(node, contact),
+    })),
+    silent,
+    isConnected: hasSession(),
+  };
+}
+
+/** Whether a contact has this node's leader, as far as this node can tell. A worker knows only the managers. */
+function isInSameSwarm(node: NodeRunner, { nodeId, role }: Contact): boolean {
+  const view = node.manager()?.store.view();
+  if (view !== undefined) return view.get("node", nodeId)?.status?.state === "READY_NODE";
+  return role === "worker" || node.peers().some((peer) => peer.nodeId === nodeId);
 }
 
 /** The node's addresses after a user has given new ones. Throws INVALID_ARGUMENT if it cannot use them. */
@@ -61,6 +77,10 @@ export function movedAddresses(
       `this node listens only on ${listenIp}, so it cannot advertise another address: give the host that address again, or run "skep system doctor" for the alternative`,
     );
   }
+  const ips = [splitHostPort(chosen.advertiseAddress, 0).host, chosen.dataPathAddress];
+  const loopback = ips.find(isLoopback);
+  if (loopback !== undefined)
+    throw invalidArgument(`other nodes cannot reach ${loopback}: give an address of a network`);
   const origins = originsOf(requested, chosen, interfaces);
   // An address that was not given keeps following its interface.
   const keepsDataPath = given.dataPathAddress === "" && requested.dataPath !== "";

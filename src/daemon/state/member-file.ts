@@ -28,6 +28,10 @@ export interface MemberState {
   readonly origins?: AddressOrigins | undefined;
   /** The previous `advertiseAddress`, until the rest of the swarm has picked up the new one. */
   readonly movedFrom?: string | undefined;
+  /** The addresses that this node has left as a manager, oldest first. Read them with `departuresOf`. */
+  readonly departures?: readonly { readonly address: string; readonly logIndex?: number }[];
+  /** The Raft index at which a swarm's only manager last registered this worker. */
+  readonly sessionIndex?: number | undefined;
   /** The data path port, as received when joining. Stored because a worker without networks is never sent it again. */
   readonly vxlanPort?: number;
   /** 0 on a node that is not in the Raft group. */
@@ -119,6 +123,7 @@ function isMemberState(body: object): body is MemberState {
     texts.every((text) => typeof text === "string" && text !== "") &&
     Number.isSafeInteger(state.raftId) &&
     Array.isArray(state.knownManagers ?? []) &&
+    Array.isArray(state.departures ?? []) &&
     Array.isArray(state.managers) &&
     state.managers.every((address) => typeof address === "string")
   );

@@ -78,6 +78,14 @@ export class Membership {
   }
 }
 
+/** The member at the address where it is now. */
+export function resolved(
+  member: RaftMember,
+  deps: { readonly resolveAddress?: ((member: RaftMember) => string) | undefined },
+): RaftMember {
+  return { ...member, address: deps.resolveAddress?.(member) ?? member.address };
+}
+
 /** Pure: the change that adds a member or updates its address. Returns undefined when nothing changes. */
 export function planAdd(
   { confState, members }: Pick<SnapshotInfo, "confState" | "members">,

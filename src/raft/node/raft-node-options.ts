@@ -80,6 +80,8 @@ export interface RaftNodeStatus {
   readonly commit: number;
   readonly applied: number;
   readonly lastIndex: number;
+  /** The last index of the log when this node started. */
+  readonly bootIndex: number;
   /** With the addresses from `resolveAddress`. */
   readonly members: readonly RaftMember[];
   /** With the addresses in the log. */

@@ -15,7 +15,7 @@ import { LeaderFailover } from "./leader-failover.ts";
 import { LeadershipState } from "./leadership-state.ts";
 import { LogWriter } from "./log-writer.ts";
 import { MemberChanges } from "./member-changes.ts";
-import { Membership } from "./membership.ts";
+import { Membership, resolved } from "./membership.ts";
 import { errorOfDrop, type KnownLeader, notLeader, unavailable } from "./node-errors.ts";
 import { Patience } from "./patience/patience.ts";
 import { checkProposal, Proposals } from "./proposals.ts";
@@ -37,6 +37,7 @@ export class RaftNode {
   readonly #deps: RaftNodeDeps;
   readonly #log: Logger;
   readonly #mirror: MemoryStorage;
+  readonly #bootIndex: number;
   readonly #raw: RawNode;
   readonly #writer: LogWriter;
   readonly #disk: DiskWatch;
@@ -73,6 +74,7 @@ export class RaftNode {
     this.#deps = deps;
     this.#log = deps.log;
     this.#mirror = booted.mirror;
+    this.#bootIndex = booted.mirror.lastIndex();
     this.failed = new Promise((resolve) => {
       this.#resolveFailed = resolve;
     });
@@ -182,7 +184,8 @@ export class RaftNode {
       commit: raw.commit,
       applied: this.#applied,
       lastIndex: this.#mirror.lastIndex(),
-      members: members.map((member) => this.#resolved(member)),
+      bootIndex: this.#bootIndex,
+      members: members.map((member) => resolved(member, this.#deps)),
       recordedMembers: members,
       voters: confState.voters,
       learners: confState.learners,
@@ -349,17 +352,13 @@ export class RaftNode {
   #leader(): KnownLeader {
     const { leaderId } = this.#leadership;
     const leader = this.#membership.get(leaderId);
-    return { leaderId, address: leader && this.#resolved(leader).address };
-  }
-
-  #resolved(member: RaftMember): RaftMember {
-    return { ...member, address: this.#deps.resolveAddress?.(member) ?? member.address };
+    return { leaderId, address: leader && resolved(leader, this.#deps).address };
   }
 
   #updateTransport(): void {
     const { raftId, peers = [] } = this.#options;
     const members = this.#membership.transportMembers(raftId, peers);
-    this.#deps.transport.setMembers(members.map((member) => this.#resolved(member)));
+    this.#deps.transport.setMembers(members.map((member) => resolved(member, this.#deps)));
   }
 
   /** Must also be called when `resolveAddress` gives another result. */

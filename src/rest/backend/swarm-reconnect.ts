@@ -12,6 +12,8 @@ export interface ReconnectResult {
     readonly nodeId: string;
     readonly role: "manager" | "worker";
     readonly address: string;
+    /** Whether it has the same leader, as far as this node can tell. */
+    readonly isConnected: boolean;
   }[];
   /** Those of `remoteAddresses` at which no node of the swarm has answered. */
   readonly silent: readonly string[];

@@ -28,10 +28,11 @@ async function reconnect(request: RestRequest, { backend }: RestContext): Promis
     throw new HttpError(503, "This node is not part of a swarm");
   const result = await backend.node.reconnectSwarm(options, request.signal);
   const body: ReconnectResultJson = {
-    Nodes: result.contacts.map(({ nodeId, role, address }) => ({
+    Nodes: result.contacts.map(({ nodeId, role, address, isConnected }) => ({
       NodeID: nodeId,
       Role: role,
       Addr: address,
+      Connected: isConnected,
     })),
     Silent: [...result.silent],
     Connected: result.isConnected,

@@ -7,14 +7,20 @@ export interface ManagerAddress {
   readonly address: string;
 }
 
+/** An address that a manager has left, and the last index that its Raft log had there. */
+export interface Departure {
+  readonly address: string;
+  readonly logIndex: number;
+}
+
 /** What two nodes tell each other during discovery. Its addresses are hints, which the receiver must verify. */
 export interface Announcement {
   /** Random for each start of the node. It tells two addresses of one machine from two machines with one certificate. */
   readonly instanceId: string;
   /** Where the sender believes the managers to be. A manager lists itself at its advertised address. */
   readonly managers: readonly ManagerAddress[];
-  /** The last index of a manager's Raft log; 0 on a worker. */
-  readonly logIndex: number;
+  /** Empty on a worker. */
+  readonly departures: readonly Departure[];
 }
 
 /** A node of this cluster that has presented its certificate at `address`. */
@@ -24,35 +30,44 @@ export interface Contact extends PeerIdentity {
   readonly announcement?: Announcement | undefined;
 }
 
-/** Further managers in an announcement are ignored. */
-const managersMax = 32;
+/** Further entries of a list in an announcement are ignored. */
+const entriesMax = 32;
 const idLengthMax = 64;
 
 /** Encodes an announcement as one line of JSON. */
-export function encodeAnnouncement({ instanceId, managers, logIndex }: Announcement): string {
-  return `${JSON.stringify({ instanceId, logIndex, managers: managers.slice(0, managersMax) })}\n`;
+export function encodeAnnouncement({ instanceId, managers, departures }: Announcement): string {
+  return `${JSON.stringify({ instanceId, managers: managers.slice(0, entriesMax), departures })}\n`;
 }
 
-/** Returns undefined for a malformed line, and skips entries that are not a node id with an "ip:port". */
+/** Returns undefined for a malformed line. Skips malformed entries, and addresses that are not "ip:port". */
 export function decodeAnnouncement(line: string): Announcement | undefined {
   try {
-    const { instanceId, managers, logIndex } = JSON.parse(line);
-    if (!isId(instanceId) || !Array.isArray(managers) || !Number.isSafeInteger(logIndex))
+    const { instanceId, managers, departures } = JSON.parse(line);
+    if (!isId(instanceId) || !Array.isArray(managers) || !Array.isArray(departures))
       return undefined;
-    const valid = managers.slice(0, managersMax).filter(isManagerAddress);
     return {
       instanceId,
-      logIndex,
-      managers: valid.map(({ nodeId, address }) => ({ nodeId, address })),
+      managers: withAddresses(managers).flatMap(({ nodeId, address }) =>
+        isId(nodeId) ? { nodeId, address } : [],
+      ),
+      departures: withAddresses(departures).flatMap(({ logIndex, address }) =>
+        typeof logIndex === "number" ? { address, logIndex } : [],
+      ),
     };
   } catch {
     return undefined;
   }
 }
 
-function isManagerAddress(entry: Partial<Record<string, unknown>> | null): boolean {
-  const { nodeId, address } = entry ?? {};
-  return isId(nodeId) && typeof address === "string" && isIpAndPort(address);
+type JsonEntry = Partial<Record<string, unknown>>;
+
+function withAddresses(
+  entries: readonly (JsonEntry | null)[],
+): (JsonEntry & { address: string })[] {
+  return entries.slice(0, entriesMax).flatMap((entry) => {
+    const address = entry?.["address"];
+    return typeof address === "string" && isIpAndPort(address) ? { ...entry, address } : [];
+  });
 }
 
 function isId(value: unknown): value is string {

@@ -1,4 +1,4 @@
-import type { Contact, ManagerAddress } from "./announcement.ts";
+import type { Contact, Departure, ManagerAddress } from "./announcement.ts";
 
 /**
  * The address at which to reach a manager from now on, given the nodes that answered in a round of discovery. While the
@@ -20,16 +20,24 @@ export function chooseAddress(
 }
 
 /**
- * Whether a contact is an outdated copy of a cluster's only manager, such as a snapshot of its virtual machine. That
- * manager commits entries alone, so its log must contain `seenIndex`, the newest entry whose result this node has.
+ * The contacts that may be outdated copies of a cluster's only manager, such as snapshots of its virtual machine.
+ * `managers` have the addresses in use, and `seenIndex` is the newest Raft entry whose result this node has got there.
+ * The real manager commits alone, so it had that entry when it left the address. The current length of a copy's log
+ * proves nothing, because the copy has led a cluster of its own since.
  */
-export function isOutdatedCopy(
-  { role, announcement }: Contact,
-  records: readonly ManagerAddress[],
+export function possibleCopies(
+  managers: readonly ManagerAddress[],
   seenIndex: number,
-): boolean {
-  const hasOneManager = new Set(records.map(({ nodeId }) => nodeId)).size === 1;
-  return hasOneManager && role === "manager" && (announcement?.logIndex ?? seenIndex) < seenIndex;
+  contacts: readonly Contact[],
+): Contact[] {
+  const [only] = managers;
+  if (only === undefined || managers.some(({ nodeId }) => nodeId !== only.nodeId)) return [];
+  const own = contacts.filter(({ nodeId }) => nodeId === only.nodeId);
+  // While the manager answers at its address, `chooseAddress` ignores other instances.
+  if (own.some(({ address }) => address === only.address)) return [];
+  const hasEntry = ({ address, logIndex }: Departure) =>
+    address === only.address && logIndex >= seenIndex;
+  return own.filter(({ announcement }) => !announcement?.departures.some(hasEntry));
 }
 
 /**

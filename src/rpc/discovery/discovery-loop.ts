@@ -9,8 +9,8 @@ import type { Logger } from "../../base/log.ts";
 import { type Random, randomSample } from "../../base/random.ts";
 import { defaultSwarmPort, workerImagePort } from "../../model/defaults.ts";
 import type { AddressBook } from "./address-book.ts";
-import type { Announcement, Contact, ManagerAddress } from "./announcement.ts";
-import { findOriginal, isOutdatedCopy } from "./choose-address.ts";
+import type { Announcement, Contact, Departure, ManagerAddress } from "./announcement.ts";
+import { findOriginal, possibleCopies } from "./choose-address.ts";
 import type { AnnouncementHandler } from "./exchange-announcements.ts";
 import { Hints } from "./hints.ts";
 
@@ -36,9 +36,9 @@ export interface DiscoveryState {
   readonly isIncomplete: boolean;
   /** Whether this is a manager that no other node is connected to. */
   readonly isIsolatedManager: boolean;
-  /** The last index of this node's Raft log; 0 on a worker. */
-  readonly logIndex: number;
-  /** The Raft index of the newest task that is assigned to this node. */
+  /** The addresses that this node has left as a manager. */
+  readonly departures: readonly Departure[];
+  /** The newest Raft entry whose result this node is known to have got. */
   readonly seenIndex: number;
 }
 
@@ -74,11 +74,17 @@ export class DiscoveryLoop {
   #wasIncomplete = false;
   #isWoken = false;
   #isSearching = false;
+  #unfollowed: string | undefined;
 
   constructor(deps: DiscoveryDeps) {
     this.#deps = deps;
     this.#instanceId = newId(deps.random);
     this.#backoff = new Backoff({ ...roundBackoff, random: deps.random });
+  }
+
+  /** The address at which the last round has found a manager that may be an outdated copy. */
+  get unfollowed(): string | undefined {
+    return this.#unfollowed;
   }
 
   start(): void {
@@ -101,7 +107,7 @@ export class DiscoveryLoop {
 
   /** Replies to another node's announcement, and verifies any new address in it. */
   readonly handle: AnnouncementHandler = ({ nodeId, sourceIp }, announcement) => {
-    const own = this.#announcement(this.#deps.state() ?? { managers: [], logIndex: 0 });
+    const own = this.#announcement(this.#deps.state() ?? { managers: [], departures: [] });
     // A manager behind NAT may not know that its address has changed. The source of its connection shows that.
     const atSource = announcement.managers
       .filter((manager) => manager.nodeId === nodeId && sourceIp !== "")
@@ -120,14 +126,18 @@ export class DiscoveryLoop {
     const contacts = await this.#contactAll([...addresses, ...this.#targets(before, own)], own);
     const state = this.#deps.state();
     if (state === undefined || this.#stop.signal.aborted) return contacts;
-    const outdated = contacts.filter(
-      (contact) =>
-        !addresses.includes(contact.address) &&
-        isOutdatedCopy(contact, state.managers, state.seenIndex),
+    const inUse = this.#announcement(state).managers;
+    const copies = possibleCopies(inUse, state.seenIndex, contacts).filter(
+      (contact) => contact.nodeId !== nodeId && !addresses.includes(contact.address),
     );
-    for (const { address } of outdated)
-      log.warn({ address }, "a manager has an older state than this node, and is not followed");
-    const usable = contacts.filter((contact) => !outdated.includes(contact));
+    const unfollowed = copies[0]?.address;
+    if (unfollowed !== undefined && unfollowed !== this.#unfollowed)
+      log.warn(
+        { address: unfollowed },
+        "the manager here may be an outdated copy, and is not followed",
+      );
+    this.#unfollowed = unfollowed;
+    const usable = contacts.filter((contact) => !copies.includes(contact));
     const moved = book.update(state.managers, usable);
     for (const manager of moved) log.info(manager, "found a manager at another address");
     // Another round passes the new addresses on.
@@ -160,11 +170,11 @@ export class DiscoveryLoop {
     this.#schedule(this.#isWoken ? pauseMs : this.#backoff.nextMs() * slowdownOf(clock));
   }
 
-  #announcement(state: Pick<DiscoveryState, "managers" | "logIndex">): Announcement {
+  #announcement(state: Pick<DiscoveryState, "managers" | "departures">): Announcement {
     const managers = state.managers
       .filter(({ nodeId }) => nodeId !== "")
       .map((record) => ({ nodeId: record.nodeId, address: this.#deps.book.resolve(record) }));
-    return { instanceId: this.#instanceId, managers, logIndex: state.logIndex };
+    return { instanceId: this.#instanceId, managers, departures: state.departures };
   }
 
   #targets({ managers, hosts, isIncomplete }: DiscoveryState, own: Announcement): string[] {

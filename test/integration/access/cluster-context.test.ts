@@ -131,6 +131,7 @@ describe("a context that names a cluster", function () {
     assert.match(await skep(manager(2), "config", "ls"), /note/);
     assert.doesNotMatch(await skep(manager(1), "config", "ls"), /note/);
     await assertRefused("skep swarm leave --force", /acts on one host.*another swarm/s);
+    await assertRefused("skep swarm reconnect --advertise-addr eth0", /acts on one host/);
   });
 
   it("uses no manager whose host key is unknown, and says how things stand", async () => {

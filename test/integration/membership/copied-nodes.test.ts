@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { readFileSync, rmSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
+import type { HostReportJson } from "../../../src/api/wire/host-report.ts";
 import { must } from "../../../src/base/assert.ts";
 import { getJson, nodeIdOf, nodesOf, swarmInfo } from "../../support/cluster/test-cluster.ts";
 import { TestDaemon } from "../../support/cluster/test-daemon.ts";
@@ -79,15 +80,20 @@ describe("a machine with a copy of a node's data root", function () {
     rmSync(root, { recursive: true, force: true });
     execFileSync("cp", ["-a", join(manager.host.stateDir, "d"), root]);
     await manager.start();
-    for (let at = 0; at < 60; at += 1)
-      await call(manager, "POST", "/configs/create", { Name: `later${at}`, Data: "eA==" });
     await createService(manager, "later", { replicas: "global" });
     await untilTasks(manager, "later", 2);
     await manager.stop();
     await copy.start();
-    await until("the worker's warning", waitTimeoutMs, async () =>
-      readFileSync(worker.logFile, "utf8").includes("has an older state than this node"),
-    );
+    // The copy leads a cluster of its own, so its log soon becomes the longer one.
+    await until("the copy's leadership", waitTimeoutMs, () => nodesOf(copy).catch(() => false));
+    for (let at = 0; at < 60; at += 1)
+      await call(copy, "POST", "/configs/create", { Name: `later${at}`, Data: "eA==" });
+    await Promise.all([copy, worker].map((daemon) => daemon.stop()));
+    await Promise.all([copy, worker].map((daemon) => daemon.start()));
+    await until("the worker's advice", waitTimeoutMs, async () => {
+      const { Problems } = await getJson<HostReportJson>(worker, "/system/doctor");
+      return Problems.some(({ Problem }) => Problem.includes("may be an outdated copy"));
+    });
     await manager.start();
     await assertRefused(manager);
     assert.equal(await containersOf(worker), 1);

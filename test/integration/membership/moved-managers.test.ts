@@ -73,6 +73,25 @@ describe("a swarm whose daemons restart with other addresses", function () {
     await untilHealed();
   });
 
+  it("heals an encrypted network whose WireGuard devices have outlived the daemons", async () => {
+    await skep(m1, "network", "create", "--driver", "overlay", "--opt", "encrypted", "secure");
+    const create = "service create -d --no-resolve-image --name secure --mode global";
+    await skep(m1, ...create.split(" "), "--network", "secure", image.tag);
+    await cluster.converged("secure", 4);
+    const untilConnected = () =>
+      until("all paths of the network", 120_000, async () => {
+        return (await m1.skep("network", "check", "secure")).exitCode === 0;
+      });
+    await untilConnected();
+    await restartWith([
+      [m1, hosts.ipOf(m2)],
+      [m2, hosts.ipOf(m1)],
+    ]);
+    await untilHealed();
+    await untilConnected();
+    await skep(m1, "service", "rm", "secure");
+  });
+
   it("ignores another swarm at a known address, and heals by the command that status names", async () => {
     const former = hosts.ipOf(m1);
     await Promise.all(cluster.members.map((daemon) => daemon.stop("SIGKILL")));

@@ -54,7 +54,7 @@ describe("nodes that joined without --advertise-addr, and whose hosts get other 
 
   it("are told the manager's address by a new join, if all have moved", async () => {
     await hosts.restartWith(cluster.spares, [[node(0)], [node(1)], [node(2)]]);
-    const advice = `run "skep swarm reconnect ${ipOf(node(0))}" as root there`;
+    const advice = `"skep swarm reconnect ${ipOf(node(0))}" as root there`;
     await until(
       "the advice for a node that is down",
       120_000,

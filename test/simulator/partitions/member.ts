@@ -92,6 +92,7 @@ export class SimMember {
     this.#follower = new AddressFollower({
       ...deps,
       detect: () => nodeAddressesAt(world.ground.ipOf(name)),
+      isAddressLost: () => false,
       onMoved: () => this.discovery.onMoved(),
     });
     this.discovery.book.onChange(() => manager?.raft?.refreshMembers());

@@ -184,6 +184,7 @@ describe("movedAddresses", () => {
 
   it("refuses a bad address, and one on which the node does not listen", () => {
     assert.throws(() => move(joined(two, { advertise: "eth0" }), "eth7"), /"eth7" must be/);
+    assert.throws(() => move(joined(two, { advertise: "eth0" }), "127.0.0.1"), /cannot reach/);
     const bound = joined(two, { listen: "10.0.0.1" });
     assert.throws(() => move(bound, "10.0.0.3"), /listens only on 10.0.0.1/);
   });

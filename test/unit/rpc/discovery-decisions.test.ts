@@ -8,13 +8,13 @@ import {
 import {
   chooseAddress,
   findOriginal,
-  isOutdatedCopy,
+  possibleCopies,
 } from "../../../src/rpc/discovery/choose-address.ts";
 import { Hints } from "../../../src/rpc/discovery/hints.ts";
 
 /** A contact with `nodeId` at `address`. It lists m1 at `m1At`. */
 function at(address: string, nodeId: string, { m1At = address, instanceId = "i1" } = {}): Contact {
-  const announcement = { instanceId, logIndex: 10, managers: [{ nodeId: "m1", address: m1At }] };
+  const announcement = { instanceId, departures: [], managers: [{ nodeId: "m1", address: m1At }] };
   return { address, nodeId, role: nodeId.startsWith("m") ? "manager" : "worker", announcement };
 }
 
@@ -64,16 +64,29 @@ describe("findOriginal", () => {
     it(name, () => assert.equal(findOriginal(self, contacts), want));
 });
 
-describe("isOutdatedCopy", () => {
-  const records = (...ids: string[]) => ids.map((nodeId) => ({ nodeId, address: "old" }));
-  const cases: Record<string, [Contact, string[], number, boolean]> = {
-    "holds for an only manager that lacks an entry": [at("new", "m1"), ["m1"], 11, true],
-    "does not hold if it has all entries": [at("new", "m1"), ["m1"], 10, false],
-    "does not hold for a follower that lags": [at("new", "m1"), ["m1", "m2"], 11, false],
-    "does not hold for a worker": [at("new", "w1"), ["m1"], 11, false],
+describe("possibleCopies", () => {
+  const left = (address: string, logIndex: number): Contact => ({
+    ...older("new"),
+    announcement: { instanceId: "i1", managers: [], departures: [{ address, logIndex }] },
+  });
+  const cases: Record<string, [contacts: Contact[], managers: string[], want: string[]]> = {
+    "exclude a manager that had all entries when it left": [[left("old", 10)], ["m1"], []],
+    "include one that lacked an entry then": [[left("old", 9)], ["m1"], ["new"]],
+    "include one that never had the address in use": [[left("older", 99)], ["m1"], ["new"]],
+    "include one of an older version": [[older("new")], ["m1"], ["new"]],
+    "exclude one of several managers, which may lag": [[left("old", 9)], ["m1", "m2"], []],
+    "exclude workers": [[at("new", "w1")], ["m1"], []],
+    "are none while the manager answers": [[at("old", "m1"), left("old", 9)], ["m1"], []],
   };
-  for (const [name, [contact, ids, seenIndex, want]] of Object.entries(cases))
-    it(name, () => assert.equal(isOutdatedCopy(contact, records(...ids), seenIndex), want));
+  for (const [name, [contacts, ids, want]] of Object.entries(cases)) {
+    it(name, () => {
+      const managers = ids.map((nodeId) => ({ nodeId, address: "old" }));
+      assert.deepEqual(
+        possibleCopies(managers, 10, contacts).map(({ address }) => address),
+        want,
+      );
+    });
+  }
 });
 
 describe("AddressBook", () => {
@@ -117,7 +130,7 @@ describe("Hints", () => {
 describe("an announcement", () => {
   const withAddress = (address: unknown) => ({
     instanceId: "i1",
-    logIndex: 3,
+    departures: [{ address: "10.0.0.9:2377", logIndex: 3 }],
     managers: [{ nodeId: "m1", address }],
   });
 
@@ -134,7 +147,7 @@ describe("an announcement", () => {
     });
   }
 
-  for (const line of ["", "null", "[]", '{"instanceId":"i1","logIndex":1,"managers":7}']) {
+  for (const line of ["", "null", "[]", '{"instanceId":"i1","departures":[],"managers":7}']) {
     it(`is malformed as '${line}'`, () => assert.equal(decodeAnnouncement(line), undefined));
   }
 });

@@ -23,7 +23,7 @@ export function movedManagersAdvice(view: StoreView): string {
   const addresses = [first.description?.movedFrom ?? "", first.managerStatus?.addr ?? ""];
   if (addresses.includes("")) return "";
   const [from, to] = addresses.map(withoutDefaultPort);
-  return `. The address of manager ${hostnameOf(first)} has changed from ${from} to ${to}. If the node runs, but has a new address too, run "skep swarm reconnect ${to}" as root there`;
+  return `. The address of manager ${hostnameOf(first)} has changed from ${from} to ${to}. If the node runs, check it with "skep system doctor", and run "skep swarm reconnect ${to}" as root there`;
 }
 
 function withoutDefaultPort(address: string): string {
