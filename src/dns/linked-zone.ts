@@ -5,5 +5,9 @@ import type { Zone } from "./zone.ts";
 export function withLinks(zone: Zone, links: readonly ContainerLink[] = []): Zone {
   if (links.length === 0) return zone;
   const names = new Map(links.map(({ alias, name }) => [alias.toLowerCase(), name.toLowerCase()]));
-  return { ...zone, lookup: (name) => zone.lookup(names.get(name) ?? name) ?? zone.lookup(name) };
+  return {
+    ...zone,
+    lookup: (name) => zone.lookup(names.get(name) ?? name) ?? zone.lookup(name),
+    isChosenName: (name) => names.has(name) || zone.isChosenName(name),
+  };
 }

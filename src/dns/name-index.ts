@@ -142,6 +142,16 @@ export class NameIndex {
     };
   }
 
+  /** Whether exactly this name is an alias, a hostname or a standalone container's name on the network. */
+  isChosenName(networkId: string, name: string): boolean {
+    const key = keyOf(networkId, name);
+    const endpoints = [...(this.#endpointsByName.get(key) ?? [])];
+    return (
+      this.#services.get(key) !== undefined ||
+      endpoints.some((endpoint) => endpoint.serviceId === "" || !isOwnName(endpoint, name))
+    );
+  }
+
   /** Reverse lookup on the network: the name of a task or container, or of the service with this virtual IP. */
   nameOf(networkId: string, address: string): string | undefined {
     const key = keyOf(networkId, address);

@@ -5,8 +5,8 @@ import type { Zone } from "./zone.ts";
 /** Even a virtual IP changes when its service is created again, and nginx keeps an address for its whole TTL. */
 const ttlSeconds = 3;
 /**
- * Other types are forwarded, because an alias may be a real domain with SOA and TXT records. As with Docker, MX gets an
- * empty answer, which makes mail go to the name's address (RFC 5321 §5.1).
+ * An alias with a dot may be a real domain with SOA and TXT records, so its other types are forwarded. As with Docker,
+ * MX gets an empty answer, which makes mail go to the name's address (RFC 5321 §5.1).
  */
 const localTypes: readonly number[] = [
   recordTypes.a,
@@ -24,8 +24,10 @@ export function answerFromZone(query: Query, zone: Zone, rotation: number): Answ
   const name = query.name.toLowerCase();
   const reversed = reversedAddress(name);
   if (reversed !== undefined) return answerReverse(query, zone, reversed);
-  const found = localTypes.includes(query.type) ? zone.lookup(name) : undefined;
+  const found = zone.lookup(name);
   if (found === undefined) return undefined;
+  if (!localTypes.includes(query.type) && name.includes(".") && zone.isChosenName(name))
+    return undefined;
   const addresses = found.addresses.filter(
     (address) =>
       query.type === recordTypes.any ||

@@ -20,6 +20,11 @@ export interface Zone {
    * may have no addresses; then the answer is empty, and the query is not forwarded.
    */
   lookup(name: string): ZoneName | undefined;
+  /**
+   * Whether a user has chosen exactly this name as an alias, a hostname or a container's name. That is not so for the
+   * names that Skep derives, such as `tasks.NAME`, `NAME.NETWORK` and the names of tasks.
+   */
+  isChosenName(name: string): boolean;
   /** Reverse lookup: the name of an address. */
   nameOf(address: string): string | undefined;
 }
@@ -79,6 +84,11 @@ export function makeZone(owner: ZoneOwner, ...indexes: readonly NameIndex[]): Zo
       }
       return chooseAnswer(services, endpoints, owner.stack ?? "");
     },
+    isChosenName: (name) =>
+      named.some(
+        ({ network: { id }, index }) =>
+          index.isChosenName(id, name) || ownAddresses(owner, id, name).length > 0,
+      ),
     nameOf(address) {
       for (const { network, index, suffix } of named) {
         const name = index.nameOf(network.id, address);

@@ -56,7 +56,7 @@ const input: ZoneInput = {
       name: "Web",
       mode: "VIP",
       virtualIps: [{ networkId: "n1", address: "10.0.1.2/24" }],
-      aliases: [{ networkId: "n1", names: ["www"] }],
+      aliases: [{ networkId: "n1", names: ["www", "example.org", "rr.front"] }],
     },
     { id: "s2", name: "rr", mode: "DNSRR", virtualIps: [], aliases: [] },
     {
@@ -187,9 +187,20 @@ describe("resolveLocally", () => {
       want: "outside",
     },
     { name: "forwards other classes than IN", given: ["web", types.A, 0, 3], want: "outside" },
-    { name: "forwards SOA of an alias", given: ["www", types.SOA], want: "outside" },
-    { name: "forwards TXT of an alias", given: ["www", types.TXT], want: "outside" },
-    { name: "forwards SRV of a service", given: ["web", types.SRV], want: "outside" },
+    { name: "forwards SOA of a domain", given: ["example.org", types.SOA], want: "outside" },
+    { name: "forwards TXT of a domain", given: ["example.org", types.TXT], want: "outside" },
+    {
+      name: "forwards TXT of an alias that looks like NAME.NETWORK",
+      given: ["rr.front", types.TXT],
+      want: "outside",
+    },
+    ...["web", "www", "me", "tasks.web", "web.front", "web.3.x", "example.org.front"].map(
+      (own) => ({
+        name: `answers SRV of ${own} with no records`,
+        given: [own, types.SRV] as [string, number],
+        want: [0],
+      }),
+    ),
   ];
   for (const { name, given, want } of cases) {
     it(name, () => assert.deepEqual(ask(zone, ...given), want));
