@@ -46,6 +46,7 @@ export class LocalNetworks {
   readonly #store: LocalStore;
   readonly #kernel: LocalKernel;
   readonly #timer: RepairTimer;
+  readonly #outbound: LocalNetworksOptions["outbound"];
 
   constructor(options: LocalNetworksOptions) {
     const { execRoot, dataFolder, instance, clock, defaults = {}, log } = options;
@@ -66,6 +67,7 @@ export class LocalNetworks {
     });
     this.#store = store;
     this.#kernel = kernel;
+    this.#outbound = options.outbound;
     const parts = { ...options, defaults, names, kernel, store };
     this.sandboxes = new SandboxRegistry({
       ...parts,
@@ -76,6 +78,10 @@ export class LocalNetworks {
     });
     this.networks = new NetworkRegistry({ ...parts, sandboxes: () => this.sandboxes.all() });
     this.taskLinks = new TaskLinks(this.networks, this.sandboxes);
+  }
+
+  get isHostIpv6Only(): boolean {
+    return this.#outbound?.isIpv6Only ?? false;
   }
 
   /**

@@ -26,30 +26,38 @@ export function readResolvConf(text: string): HostResolver {
 }
 
 /**
- * Whether the sandbox needs the resolver at 127.0.0.11. It does on a network with container names, and if the
- * host's name servers have loopback or link-local addresses, which containers cannot reach.
+ * Whether the sandbox needs the resolver at 127.0.0.11. It does on a network with container names, and if it cannot use
+ * the host's name servers as the host does. It has IPv6 only while the host is IPv6-only, and on such a host it would
+ * wait for IPv4 servers that the host skips at once.
  */
 export function needsResolver(
   hasNames: boolean,
   { dns }: ResolverSettings,
   host: HostResolver,
+  isIpv6Only: boolean,
 ): boolean {
   if (hasNames) return true;
-  return dns.length === 0 && (host.servers.every(isLinkLocal) || host.servers.some(isLoopback));
+  const hasIpv6Server = host.servers.some((server) => server.includes(":"));
+  return dns.length === 0 && (isIpv6Only || hasIpv6Server || usesLocalServer(host));
 }
 
-/** The container's resolv.conf. `usesEmbeddedResolver` is the result of `needsResolver`. */
+/** The container's resolv.conf. `usesEmbeddedResolver` is the result of `needsResolver` for `hasNames`. */
 export function resolvConfText(
   usesEmbeddedResolver: boolean,
   settings: ResolverSettings,
   host: HostResolver,
+  hasNames = true,
 ): string {
   const servers = settings.dns.length > 0 ? settings.dns : host.servers;
   // As with Docker, "." stands for no search domain.
   const search = settings.dnsSearch.length > 0 ? settings.dnsSearch : host.search;
   const options = settings.dnsOptions.length > 0 ? settings.dnsOptions : host.options;
-  // As with Docker, ndots:0 makes a container's name resolve before any search domain is tried.
-  const needsNdots = usesEmbeddedResolver && !options.some((option) => option.startsWith("ndots:"));
+  // As with Docker, ndots:0 makes a container's name resolve before any search domain is tried. It also turns off musl's
+  // search list, so it is left out where the resolver only bridges the address families.
+  const needsNdots =
+    usesEmbeddedResolver &&
+    (hasNames || usesLocalServer(host)) &&
+    !options.some((option) => option.startsWith("ndots:"));
   const words = [...options, ...(needsNdots ? ["ndots:0"] : [])];
   return lines([
     ...(usesEmbeddedResolver ? ["127.0.0.11"] : servers).map((server) => `nameserver ${server}`),
@@ -84,6 +92,10 @@ export function hostsText(
     // A host name with a domain gets its first label as an alias.
     ...endpoints.map(({ address }) => `${address}\t${[hostname, ...short].join(" ")}`),
   ]);
+}
+
+function usesLocalServer({ servers }: HostResolver): boolean {
+  return servers.every(isLinkLocal) || servers.some(isLoopback);
 }
 
 function isLoopback(server: string): boolean {

@@ -56,20 +56,19 @@ export class SandboxNames {
       hasNames ? [] : [id, name],
     );
     const hasNames = request.endpoints.some(({ network }) => !networksWithoutDns.includes(network));
-    if (needsResolver(hasNames, request, this.#readHostResolver())) this.#deps.dns.warmUp();
+    const { local, dns } = this.#deps;
+    if (needsResolver(hasNames, request, this.#readHostResolver(), local.isHostIpv6Only))
+      dns.warmUp();
   }
 
   /** Publishes the container's names, and gives its sandbox a resolver if it needs one. */
   async serve(containerId: string, request: SandboxRequest, isNew = false): Promise<void> {
-    const { local, dns, swarm } = this.#deps;
-    const endpoints = local.sandboxes.get(containerId)?.endpoints ?? [];
-    const named = this.#networks().filter(({ hasNames }) => hasNames);
-    const hasNames =
-      swarm.of(containerId).length > 0 ||
-      endpoints.some(({ networkId }) => named.some(({ id }) => id === networkId));
+    const { local, dns } = this.#deps;
+    const hasNames = this.#hasNames(containerId);
     const host = this.#readHostResolver();
     const served = this.#resolvers.get(containerId);
-    if (served === undefined && !needsResolver(hasNames, request, host)) return;
+    if (served === undefined && !needsResolver(hasNames, request, host, local.isHostIpv6Only))
+      return;
     const configuredOptions = request.dnsOptions.length > 0 ? request.dnsOptions : host.options;
     // A sandbox that is already served keeps its DNS options.
     const dnsOptions = served?.dnsOptions ?? configuredOptions;
@@ -87,7 +86,22 @@ export class SandboxNames {
 
   /** The content of the container's resolv.conf. */
   resolvConf(containerId: string, options: ResolverSettings): string {
-    return resolvConfText(this.#resolvers.has(containerId), options, this.#readHostResolver());
+    return resolvConfText(
+      this.#resolvers.has(containerId),
+      options,
+      this.#readHostResolver(),
+      this.#hasNames(containerId),
+    );
+  }
+
+  #hasNames(containerId: string): boolean {
+    const { local, swarm } = this.#deps;
+    const endpoints = local.sandboxes.get(containerId)?.endpoints ?? [];
+    const named = this.#networks().filter(({ hasNames }) => hasNames);
+    return (
+      swarm.of(containerId).length > 0 ||
+      endpoints.some(({ networkId }) => named.some(({ id }) => id === networkId))
+    );
   }
 
   #publishSandbox(containerId: string): void {

@@ -56,12 +56,20 @@ describe("resolv.conf of a container", () => {
   }
   it("names the resolver on networks with names, and if the host's servers are on its loopback", () => {
     const local = { ...host, servers: ["127.0.0.53"] };
-    assert.equal(needsResolver(true, none, host), true);
-    assert.equal(needsResolver(false, none, host), false);
-    assert.equal(needsResolver(false, none, local), true);
-    assert.equal(needsResolver(false, none, { ...host, servers: [] }), true);
-    assert.equal(needsResolver(false, none, { ...host, servers: ["fe80::1%eth0"] }), true);
-    assert.equal(needsResolver(false, { ...none, dns: ["1.1.1.1"] }, local), false);
+    assert.equal(needsResolver(true, none, host, false), true);
+    assert.equal(needsResolver(false, none, host, false), false);
+    assert.equal(needsResolver(false, none, local, false), true);
+    assert.equal(needsResolver(false, none, { ...host, servers: [] }, false), true);
+    assert.equal(needsResolver(false, none, { ...host, servers: ["fe80::1%eth0"] }, false), true);
+    assert.equal(needsResolver(false, { ...none, dns: ["1.1.1.1"] }, local, false), false);
+  });
+  it("names the resolver if the host has an IPv6 name server or no IPv4, and then adds no ndots", () => {
+    const mixed = { servers: ["10.0.0.1", "fe80::53%eth0"], search: [], options: [] };
+    assert.equal(needsResolver(false, none, mixed, false), true);
+    assert.equal(needsResolver(false, none, { ...host, servers: ["2001:db8::53"] }, false), true);
+    assert.equal(needsResolver(false, none, host, true), true);
+    assert.equal(needsResolver(false, { ...none, dns: ["1.1.1.1"] }, mixed, true), false);
+    assert.equal(resolvConfText(true, none, mixed, false), "nameserver 127.0.0.11\n");
   });
 });
 
