@@ -1,11 +1,24 @@
 import { createSocket } from "node:dgram";
 import { familyOf, type IpFamily } from "../../base/cidr.ts";
+import { errnoCode } from "../../base/errors.ts";
 import { isHostAddress, isLoopback } from "../../base/ip.ts";
+import { listJson } from "../kernel/commands.ts";
 import { documentationAddresses } from "../kernel/outward-mtu.ts";
+import { hostAddresses } from "../ports/host-addresses.ts";
 
 /** How far the host's packets of one address family get, from least to most. */
 const reaches = ["none", "subnets", "default-route"] as const;
 type Reach = (typeof reaches)[number];
+
+/** The errors of routes of the types blackhole, unreachable and prohibit. A missing route gives ENETUNREACH. */
+const rejectionCodes = ["EINVAL", "EHOSTUNREACH", "EACCES"];
+
+interface Route {
+  /** Unicast if absent. */
+  readonly type?: string;
+  readonly dev?: string;
+  readonly nexthops?: readonly { readonly dev?: string }[];
+}
 
 /** What the host can send from. */
 export interface HostSources {
@@ -25,9 +38,17 @@ export function nextIsIpv6Only(previous: boolean, sources: HostSources): boolean
   return reaches.indexOf(ipv6) > reaches.indexOf(ipv4);
 }
 
-/** The source addresses that the kernel chooses on the default routes of both families. Starts no program. */
+/**
+ * The source addresses of the default routes of both families. A route lookup finds them without starting a program,
+ * unless a more specific route discards the packets, as in a bogon list. Then the routing tables are read.
+ */
 export async function defaultRouteSources(): Promise<string[]> {
-  return (await Promise.all(documentationAddresses.map(sourceFor))).flat();
+  const sources = documentationAddresses.map(async (destination) => {
+    const found = await lookUpSource(destination);
+    const isDiscarded = found === "rejected" || found.some(isLoopback);
+    return isDiscarded ? await listDefaultRouteSources(familyOf(destination)) : found;
+  });
+  return (await Promise.all(sources)).flat();
 }
 
 function reachOf(family: IpFamily, { ofDefaultRoutes, ofLinks }: HostSources): Reach {
@@ -42,10 +63,22 @@ function isRoutable(ip: string): boolean {
 }
 
 // Connecting a UDP socket sends nothing. It looks up the route, as `ip route get` does.
-function sourceFor(destination: string): Promise<string[]> {
+function lookUpSource(destination: string): Promise<string[] | "rejected"> {
   const socket = createSocket(familyOf(destination) === 6 ? "udp6" : "udp4");
-  return new Promise<string[]>((resolve) => {
-    socket.on("connect", () => resolve([socket.address().address])).on("error", () => resolve([]));
+  return new Promise<string[] | "rejected">((resolve) => {
+    socket.on("connect", () => resolve([socket.address().address]));
+    socket.on("error", (error) =>
+      resolve(rejectionCodes.includes(errnoCode(error) ?? "") ? "rejected" : []),
+    );
     socket.connect(9, destination);
   }).finally(() => socket.close());
+}
+
+async function listDefaultRouteSources(family: IpFamily): Promise<string[]> {
+  const args = [`-${family}`, "route", "show", "table", "all", "default"];
+  const links = (await listJson<Route>(undefined, "ip", args))
+    .filter(({ type = "unicast" }) => type === "unicast")
+    .flatMap((route) => route.nexthops ?? [route])
+    .map(({ dev }) => dev);
+  return hostAddresses((link) => links.includes(link)).filter((ip) => familyOf(ip) === family);
 }

@@ -3,8 +3,8 @@ import type { Clock } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { RouterOptions } from "../isolation/source-guard.ts";
-import { ipBatch } from "../kernel/commands.ts";
-import { addGatewayAddress, enableIpv6 } from "../kernel/ipv6-links.ts";
+import { ipBatch, runIn } from "../kernel/commands.ts";
+import { addGatewayAddress, enableIpv6, kernelHasIpv6 } from "../kernel/ipv6-links.ts";
 import { namespaceExists } from "../kernel/namespace-file.ts";
 import { RuleTable } from "../kernel/rule-table.ts";
 import { hostAddresses, isForContainers } from "../ports/host-addresses.ts";
@@ -14,6 +14,7 @@ import { acceptsIpv6, configuredLinks, gatewayBridges } from "./observed-links.t
 import {
   type OutboundLink,
   outboundRules,
+  outboundSubnet,
   planAddition,
   planRemoval,
   planReturnRoute,
@@ -139,6 +140,8 @@ export class OutboundIpv6 {
       await forEachSandbox(sandboxes, ({ namespacePath }) =>
         ipBatch(namespacePath, configuredLinks(namespacePath).flatMap(planRemoval)),
       );
+      if (kernelHasIpv6())
+        await runIn(undefined, "ip", ["-6", "route", "flush", "root", outboundSubnet]);
       await this.#table.remove();
       this.#mayBeInUse = false;
     }

@@ -177,6 +177,24 @@ print(receiver.recvfrom(99)[1][1] < 1024)`;
     await answers(pidOf("on-dual"), remotePage, node);
     assert.doesNotMatch(JSON.stringify(await examine()), /IPv6-only/);
     assert.doesNotMatch(await shell(daemon.host, "nft list tables"), /outbound/);
+    assert.equal(await shell(daemon.host, `ip -6 route show root ${outboundSubnet}`), "");
+  });
+
+  it("still resolves names on the default bridge with the IPv6 name server", async () => {
+    await start("later", "bridge");
+    for (const name of ["on-bridge", "later"]) {
+      const found = await docker(daemon, "exec", name, "/usr/bin/getent", "hosts", "www.test");
+      assert.equal(found.split(" ")[0], remoteAddress, name);
+    }
+  });
+
+  it("is not misled by routes that discard the addresses for documentation", async () => {
+    for (const type of ["blackhole", "unreachable", "prohibit"]) {
+      await shell(daemon.host, `ip route replace ${type} 203.0.113.0/24`);
+      assert.doesNotMatch(JSON.stringify(await examine()), /IPv6-only/, type);
+    }
+    // The next test shows that the host becomes IPv6-only with both routes in place.
+    await shell(daemon.host, "ip route add blackhole 2001:db8:ffff::/48");
   });
 
   it("adds them by itself when that route is lost, except in running containers with NET_ADMIN", async () => {
