@@ -52,8 +52,12 @@ export function bindInNamespace(
   return fd;
 }
 
-/** Creates an unbound socket in the network namespace at `path`. The caller owns the file descriptor. */
-export function socketInNamespace(path: string, kind: "udp" | "tcp", family: 4 | 6): number {
+/** Creates an unbound socket in the network namespace at `path`, or else in the host's. The caller owns the file descriptor. */
+export function socketInNamespace(
+  path: string | undefined,
+  kind: "udp" | "tcp",
+  family: 4 | 6,
+): number {
   return openSocket(
     path,
     family === 4 ? afInet : afInet6,
@@ -115,17 +119,18 @@ export function boundPort(fd: number, ip: string): number {
 }
 
 function openSocket(
-  path: string,
+  path: string | undefined,
   domain: number,
   type: number,
   protocol: number,
   flags = sockNonblock | sockCloexec,
 ): number {
-  return inNetworkNamespace(path, () => {
+  const open = () => {
     const fd: number = sysSocket(domain, type | flags, protocol);
-    if (fd < 0) throw systemError(`make a socket in ${path}`);
+    if (fd < 0) throw systemError(`make a socket in ${path ?? "the host's namespace"}`);
     return fd;
-  });
+  };
+  return path === undefined ? open() : inNetworkNamespace(path, open);
 }
 
 // struct sockaddr_in: the family is in host order, which is little-endian on all supported platforms, the rest in

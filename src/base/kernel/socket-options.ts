@@ -8,6 +8,7 @@ const solPacket = 263;
 const ipprotoIp = 0;
 const ipprotoTcp = 6;
 const ipprotoIpv6 = 41;
+const soBindToDevice = 25;
 const tcpInfo = 11;
 const tcpSynSent = 2;
 
@@ -16,6 +17,9 @@ const options = {
   SO_REUSEADDR: [solSocket, 2],
   SO_KEEPALIVE: [solSocket, 9],
   SO_ACCEPTCONN: [solSocket, 30],
+  SO_BINDTOIFINDEX: [solSocket, 62],
+  IP_RECVERR: [ipprotoIp, 11],
+  IPV6_RECVERR: [ipprotoIpv6, 25],
   IP_FREEBIND: [ipprotoIp, 15],
   IPV6_V6ONLY: [ipprotoIpv6, 26],
   SO_RCVBUFFORCE: [solSocket, 33],
@@ -31,6 +35,9 @@ const tcpInfoOffsets = { state: 0, retransmits: 2, probes: 3, lastData: 52, last
 const libc = koffi.load(null);
 const sysSetsockopt = libc.func(
   "int setsockopt(int fd, int level, int name, const int *value, uint32_t length)",
+);
+const sysSetsockoptText = libc.func(
+  "int setsockopt(int fd, int level, int name, const char *value, uint32_t length)",
 );
 const sysGetsockopt = libc.func(
   "int getsockopt(int fd, int level, int name, uint8_t *value, uint32_t *length)",
@@ -53,6 +60,12 @@ export function descriptorOf(socket: Server | Socket): number {
 /** Does nothing if the socket is not open. */
 export function setSocketOption(fd: number, option: keyof typeof options, value: number): void {
   sysSetsockopt(fd, ...options[option], [value], 4);
+}
+
+/** Binds a socket to an interface of its own namespace, by name or index. Does nothing if there is no such interface. */
+export function bindToInterface(fd: number, link: string): void {
+  if (/^\d+$/.test(link)) setSocketOption(fd, "SO_BINDTOIFINDEX", Number(link));
+  else sysSetsockoptText(fd, solSocket, soBindToDevice, link, Buffer.byteLength(link));
 }
 
 /** Returns 0 if the file is no socket. */

@@ -1,4 +1,4 @@
-import { isServerFailure, responseCodeOf, responseCodes } from "../wire.ts";
+import { isServerFailure } from "../wire.ts";
 
 /**
  * What one server has done with one query: its response, or
@@ -21,8 +21,6 @@ export function chooseResponse(outcomes: readonly Outcome[]): Buffer | "wait" | 
     if (outcome === "down") skipsServer = true;
     if (typeof outcome === "string") continue;
     if (isServerFailure(outcome)) failure = outcome;
-    // The skipped server may be the only one that knows the name, so it gets its whole timeout.
-    else if (skipsServer && responseCodeOf(outcome) === responseCodes.nameError) return "wait";
     else return outcome;
   }
   if (skipsServer) return "wait";

@@ -39,9 +39,10 @@ export function forwardSettings({ servers, options }: Upstreams, random: Random)
   const resendMs = Math.min(1_000, (1_000 * seconds) / sendsPerTimeout);
   const marginMs = Math.min(seconds, numericOptions.timeout.default) * marginMsPerSecond;
   const timed = listed.map((address, index) => {
-    // By default, two servers get 5 s each, and three get 5 s, 3 s and 6 s.
+    // By default, two servers get 5 s each, and three get 5 s, 3 s and 5 s. glibc gives the third 6 s, which outlasts
+    // the client's timeout when `rotate` puts that server first.
     const share = index === 0 ? seconds : Math.floor((seconds * 2 ** index) / listed.length);
-    return { address, timeoutMs: 1_000 * Math.max(1, share) - marginMs };
+    return { address, timeoutMs: 1_000 * Math.min(Math.max(1, share), seconds) - marginMs };
   });
   const ordered = [...timed.slice(first), ...timed.slice(0, first)];
   return {

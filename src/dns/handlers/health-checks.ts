@@ -4,11 +4,16 @@ import type { Channel, OpenChannel } from "../sockets/upstream-channel.ts";
 /** A query for the root's NS records without recursion. Any response will do, even a refusal. */
 const probe = Buffer.from("000000000001000000000000" + "0000020001", "hex");
 const probeIntervalMs = 1_000;
+/** Routers send about one ICMP error per second. Probes must leave most of those to the host's own programs. */
+const probeIntervalAfterErrorMs = 5_000;
+/** Beyond this many servers, the answered queries of all are forgotten. */
+const answeredMax = 16;
 /** A check ends if no query has gone to its server for this time, for example after resolv.conf has changed. */
 const unusedMaxMs = 600_000;
 
 interface Check {
-  readonly channel: Channel;
+  /** Absent after an error, until the next probe. */
+  channel?: Channel | undefined;
   readonly startMs: number;
   usedMs: number;
   timer?: Timer;
@@ -22,6 +27,8 @@ export class HealthChecks {
   readonly #open: OpenChannel;
   readonly #clock: Clock;
   readonly #checks = new Map<string, Check>();
+  /** The last query that each server has answered. It is repeated, because some servers drop queries for the root. */
+  readonly #answered = new Map<string, Buffer>();
   #isClosed = false;
 
   constructor(open: OpenChannel, clock: Clock) {
@@ -33,16 +40,16 @@ export class HealthChecks {
   start(server: string): void {
     if (this.#isClosed || this.#checks.has(server)) return;
     const nowMs = this.#clock.monotonic();
-    const stop = () => this.stop(server);
-    const channel = this.#open(server, "udp", { onPacket: stop, onError: stop });
-    const check: Check = { channel, startMs: nowMs, usedMs: nowMs };
+    const check: Check = { startMs: nowMs, usedMs: nowMs };
     this.#checks.set(server, check);
-    const send = () => {
-      if (this.#clock.monotonic() - check.usedMs > unusedMaxMs) return stop();
-      check.timer = this.#clock.setTimer(probeIntervalMs, send);
-      channel.send(probe);
-    };
-    send();
+    this.#probe(server, check);
+  }
+
+  /** Ends the server's check, because it has responded to this query. */
+  recordResponse(server: string, request: Buffer): void {
+    this.#stop(server);
+    if (this.#answered.size >= answeredMax) this.#answered.clear();
+    this.#answered.set(server, request);
   }
 
   /** Whether the server has responded to nothing since it was first probed, at least `timeoutMs` ago. */
@@ -59,18 +66,47 @@ export class HealthChecks {
     const check = this.#checks.get(server);
     if (check === undefined) return;
     check.usedMs = this.#clock.monotonic();
-    check.channel.send(request);
-  }
-
-  stop(server: string): void {
-    const check = this.#checks.get(server);
-    this.#checks.delete(server);
-    check?.timer?.cancel();
-    check?.channel.close();
+    this.#channelOf(server, check).send(request);
   }
 
   close(): void {
     this.#isClosed = true;
-    for (const server of this.#checks.keys()) this.stop(server);
+    for (const server of this.#checks.keys()) this.#stop(server);
+  }
+
+  #probe(server: string, check: Check): void {
+    if (this.#clock.monotonic() - check.usedMs > unusedMaxMs) {
+      this.#stop(server);
+      return;
+    }
+    this.#schedule(server, check, probeIntervalMs);
+    const channel = this.#channelOf(server, check);
+    channel.send(probe);
+    const answered = this.#answered.get(server);
+    if (answered !== undefined) channel.send(answered);
+  }
+
+  #schedule(server: string, check: Check, delayMs: number): void {
+    check.timer?.cancel();
+    check.timer = this.#clock.setTimer(delayMs, () => this.#probe(server, check));
+  }
+
+  #channelOf(server: string, check: Check): Channel {
+    check.channel ??= this.#open(server, "udp", {
+      onPacket: () => this.#stop(server),
+      // An error is no sign of life. For a server that is switched off, it comes only after 3 s of ARP requests.
+      onError: () => {
+        check.channel = undefined;
+        this.#schedule(server, check, probeIntervalAfterErrorMs);
+      },
+    });
+    return check.channel;
+  }
+
+  #stop(server: string): void {
+    const check = this.#checks.get(server);
+    this.#checks.delete(server);
+    check?.timer?.cancel();
+    check?.channel?.close();
   }
 }

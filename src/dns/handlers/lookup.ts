@@ -102,7 +102,7 @@ export class Lookup {
     exchange.channel = this.#deps.open(exchange.address, transport, {
       onPacket: (response) => {
         if (!isResponseTo(response, id, question)) return;
-        this.#deps.health.stop(exchange.address);
+        this.#deps.health.recordResponse(exchange.address, packet);
         const isIncomplete = this.#request.transport === "tcp" && isTruncated(response);
         this.#end(exchange, isIncomplete && transport === "udp" ? "unreachable" : response);
       },

@@ -1,8 +1,9 @@
 import { createSocket } from "node:dgram";
 import { Socket } from "node:net";
-import { networkInterfaces } from "node:os";
+import { errnoCode } from "../../base/errors.ts";
 import { splitHostPort } from "../../base/ip.ts";
 import { socketInNamespace } from "../../base/kernel/namespace-socket.ts";
+import { bindToInterface, setSocketOption } from "../../base/kernel/socket-options.ts";
 import { messagesOf } from "../tcp-connection.ts";
 import { withLength } from "../wire.ts";
 
@@ -20,6 +21,7 @@ export interface Channel {
 /** The handlers are never called synchronously. */
 export interface ChannelHandlers {
   readonly onPacket: (packet: Buffer) => void;
+  /** The channel is closed by then. */
   readonly onError: () => void;
 }
 
@@ -34,8 +36,8 @@ interface Target {
   readonly host: string;
   readonly port: number;
   readonly family: 4 | 6;
-  /** An unbound socket of another network namespace. */
-  readonly fd: number | undefined;
+  /** An unbound socket. */
+  readonly fd: number;
 }
 
 const messageBytesMax = 65_535;
@@ -44,20 +46,31 @@ const messageBytesMax = 65_535;
 export function channelsIn(namespacePath?: string): OpenChannel {
   return (server, transport, { onPacket, onError }) => {
     let isOpen = true;
+    let channel: Channel | undefined;
+    const close = () => {
+      isOpen = false;
+      channel?.close();
+      channel = undefined;
+    };
     const handlers = {
       onPacket: (packet: Buffer) => isOpen && onPacket(packet),
-      onError: () => queueMicrotask(() => isOpen && onError()),
+      onError: () =>
+        queueMicrotask(() => {
+          if (!isOpen) return;
+          // Node never reads a socket's error queue, so an open socket would wake the event loop without end.
+          close();
+          onError();
+        }),
     };
-    let channel: Channel | undefined;
     try {
       const { host, port } = splitHostPort(server, 53);
-      const family = host.includes(":") ? 6 : 4;
-      const fd =
-        namespacePath === undefined
-          ? undefined
-          : socketInNamespace(namespacePath, transport, family);
+      const [ip = "", zone] = host.split("%");
+      const family = ip.includes(":") ? 6 : 4;
+      const fd = socketInNamespace(namespacePath, transport, family);
+      // Node would look for the zone among the host's interfaces, and only by name.
+      if (zone !== undefined && /^fe[89ab].:/i.test(ip)) bindToInterface(fd, zone);
       const open = transport === "udp" ? openUdp : openTcp;
-      channel = open({ host: withInterfaceName(host), port, family, fd }, handlers);
+      channel = open({ host: ip, port, family, fd }, handlers);
     } catch {
       // The sandbox is gone, or this process has no file descriptor left.
       handlers.onError();
@@ -65,11 +78,7 @@ export function channelsIn(namespacePath?: string): OpenChannel {
     return {
       send: (packet) => channel?.send(packet),
       resend: (packet) => channel?.resend(packet),
-      close() {
-        isOpen = false;
-        channel?.close();
-        channel = undefined;
-      },
+      close,
     };
   };
 }
@@ -81,12 +90,17 @@ function openUdp({ host, port, family, fd }: Target, handlers: ChannelHandlers):
     lookup: (ip, _options, done) => done(null, ip, family),
   });
   socket.on("error", handlers.onError).on("message", handlers.onPacket);
-  if (fd !== undefined) socket.bind({ fd });
+  socket.bind({ fd });
+  // libuv has just turned this on. The kernel could then give two sockets the same port, and one would get no response.
+  setSocketOption(fd, "SO_REUSEADDR", 0);
+  // Otherwise the kernel does not report "host unreachable" or "network unreachable".
+  setSocketOption(fd, family === 4 ? "IP_RECVERR" : "IPV6_RECVERR", 1);
   // On a connected socket the kernel accepts only packets of this server.
   socket.connect(port, host);
   const send = (packet: Buffer) => {
     try {
-      socket.send(packet, (error) => error && handlers.onError());
+      // ENOBUFS only means that a full queue has dropped the packet.
+      socket.send(packet, (error) => error && errnoCode(error) !== "ENOBUFS" && handlers.onError());
     } catch {
       handlers.onError(); // The socket is not connected.
     }
@@ -95,7 +109,7 @@ function openUdp({ host, port, family, fd }: Target, handlers: ChannelHandlers):
 }
 
 function openTcp({ host, port, fd }: Target, { onPacket, onError }: ChannelHandlers): Channel {
-  const socket = new Socket(fd === undefined ? {} : { fd }).connect({ host, port });
+  const socket = new Socket({ fd }).connect({ host, port });
   socket.on("error", () => {});
   const read = async () => {
     for await (const message of messagesOf(socket, messageBytesMax)) onPacket(message);
@@ -106,14 +120,4 @@ function openTcp({ host, port, fd }: Target, { onPacket, onError }: ChannelHandl
     resend: () => {},
     close: () => socket.destroy(),
   };
-}
-
-// A resolv.conf may give the zone of a link-local address as an interface index, but Node accepts only a name.
-function withInterfaceName(host: string): string {
-  const [ip, zone = ""] = host.split("%");
-  if (!/^\d+$/.test(zone)) return host;
-  const found = Object.entries(networkInterfaces()).find(([, addresses]) =>
-    addresses?.some(({ scopeid }) => scopeid === Number(zone)),
-  );
-  return found === undefined ? host : `${ip}%${found[0]}`;
 }

@@ -25,6 +25,9 @@ const anyBehaviour: readonly Behaviour[] = [
   ...(["nxdomain", "servfail", "refused", "referral"] as const),
 ];
 
+/** The host's firewall answers these addresses with ICMP "host unreachable". */
+const unreachable = ["127.54.0.1", "fd53::2"] as const;
+
 interface Scenario {
   /** The state of each server, and its address if that is not one of loopback. */
   readonly servers: readonly (readonly [FaultyServer["state"], string?])[];
@@ -37,6 +40,10 @@ const scenarios: Record<string, Scenario> = {
   "three servers": { servers: [["up"], ["up"], ["up"]] },
   "a dead first server": { servers: [["dead"], ["up"]] },
   "a closed port and a distant server": { servers: [["closed"], ["distant"], ["up"]] },
+  "unreachable servers": {
+    servers: [["closed", unreachable[0]], ["closed", unreachable[1]], ["up"]],
+  },
+  "a server that is switched off": { servers: [["closed", "10.77.0.55"], ["up"]] },
   "IPv6 servers before an IPv4 server": {
     servers: [["up", "fe80::53%eth0"], ["up", "fd53::1"], ["up"]],
   },
@@ -74,8 +81,16 @@ describe("DNS forwarding", function () {
       },
     });
     const { host } = cluster.first;
-    for (const address of ["fe80::53/64", "fe80::54/64", "fd53::1/64"])
+    for (const address of ["fe80::53/64", "fe80::54/64", "fd53::1/64", "fd53::2/64"])
       await host.exec(["ip", "addr", "add", address, "dev", "eth0", "nodad"]);
+    const rules = `table inet unreachable {
+      chain input {
+        type filter hook input priority 0
+        ip daddr ${unreachable[0]} meta l4proto { tcp, udp } reject with icmp type host-unreachable
+        ip6 daddr ${unreachable[1]} meta l4proto { tcp, udp } reject with icmpv6 type addr-unreachable
+      }
+    }\n`;
+    await host.exec(["nft", "-f", "-"], rules);
     servers = new FaultyNameServers(host);
     await run("network create -d overlay front");
     task = await startTask("proxy", "name=front,alias=answer.example.test");
@@ -166,6 +181,19 @@ describe("DNS forwarding", function () {
     assert.equal(large?.split(" ").length, 61);
   });
 
+  it("goes on to the next server after an ICMP error, without a timeout", async () => {
+    const list = unreachable.map((address) => ["closed", address] as const);
+    await useServers({ servers: [...list, ["up"]], options: "timeout:30" });
+    // The task's glibc gives up after 10 s, long before the first server's timeout ends.
+    assert.match(String(await lookUpIn(task, ["x-x-answer.icmp.test"])), /^198\.18\.2\.0/);
+  });
+
+  it("answers SRV of its own names although all servers are dead", async () => {
+    await useServers({ servers: [["dead"]] });
+    for (const name of ["proxy", "tasks.proxy", "proxy.front"])
+      assert.equal(await queryIn(task, `resolveSrv("${name}")`), "ENODATA", name);
+  });
+
   it("answers 500 lookups at once", async () => {
     await useServers({ servers: [["up"]] });
     const names = Array.from({ length: 500 }, (_, n) => `slow.burst${n}.test`);
@@ -204,6 +232,17 @@ describe("DNS forwarding", function () {
       results.map((result) => result.split(" ")[0]),
       ["198.18.0.0", "198.18.1.0"],
     );
+  });
+
+  it("finds the zone of a container's own link-local server among the container's interfaces", async () => {
+    const { host } = cluster.first;
+    await run("network create -d bridge --ipv6 -o com.docker.network.bridge.name=br-six six");
+    const pid = await runSleeper(cluster.first, "six", "six", ["fe80::55%eth0"]);
+    await host.exec(["ip", "addr", "add", "fe80::55/64", "dev", "br-six", "nodad"]);
+    await servers.listen({ address: "fe80::55%br-six", position: 0, state: "up" });
+    const [small, large] = await lookUpIn(pid, ["answer.six.test", "large.six.test"]);
+    assert.equal(small, "198.18.0.0 64:ff9b::c612:0");
+    assert.equal(large?.split(" ").length, 61);
   });
 
   it("lets clients keep a virtual IP for only 3 s, and answers them while the resolver restarts", async () => {

@@ -22,7 +22,7 @@ export interface FaultyServer {
   readonly address: string;
   /** Its place in resolv.conf, from 0. */
   readonly position: number;
-  /** For all names: "dead" drops queries, "closed" has no open port, and "distant" is slow. */
+  /** For all names: "dead" drops queries, "closed" opens no socket, and "distant" is slow. */
   readonly state: "up" | "dead" | "closed" | "distant" | "tcpOnly";
 }
 

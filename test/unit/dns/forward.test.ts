@@ -11,7 +11,7 @@ import { seededRandom } from "../../support/seeded-random.ts";
 const { Packet } = dns2;
 
 /** What a server does with a query. Probes ask for the name "". */
-type Reaction = { afterMs?: number; code?: number } | "drop" | "error";
+type Reaction = { afterMs?: number; code?: number } | "drop" | "error" | "lateError";
 type Server = (name: string, sendCount: number, transport: string) => Reaction;
 
 const always = (reaction: Reaction) => () => reaction;
@@ -29,12 +29,15 @@ function setUp(servers: Server[], options: readonly string[] = []) {
       sendCount += 1;
       const reaction = must(servers[Number(server)], server)(query.name, sendCount, transport);
       if (reaction === "drop") return;
-      const { afterMs = 10, code = 0 } = reaction === "error" ? {} : reaction;
+      const { afterMs = 10, code = 0 } =
+        typeof reaction === "object" ? reaction : { afterMs: reaction === "error" ? 10 : 3_000 };
       const records = code === 0 ? [{ type: "A", address: `192.0.2.${server}` } as const] : [];
       clock.setTimer(afterMs, () => {
         if (!channels.has(channel)) return;
-        if (reaction === "error") onError();
-        else onPacket(writeAnswer(query, { code, records, ttlSeconds: 60 }));
+        if (typeof reaction === "object")
+          return onPacket(writeAnswer(query, { code, records, ttlSeconds: 60 }));
+        channel.close();
+        onError();
       });
     };
     const channel = { send, resend: send, close: () => void channels.delete(channel) };
@@ -149,15 +152,34 @@ describe("Forwarder", () => {
     assert.equal(await ask("a.test", "tcp"), "server 0 after 20 ms");
   });
 
-  it("skips a dead server until it is back, except for NXDOMAIN", async () => {
+  it("skips a dead server until it is back, also for NXDOMAIN", async () => {
     const servers: Server[] = [dead, (name) => ({ code: name === "unknown" ? 3 : 0 })];
     const { ask, clock } = setUp(servers);
     await ask("a.test");
     assert.equal(await ask("b.test"), "server 1 after 310 ms");
-    assert.equal(await ask("unknown"), "code 3 after 4800 ms");
+    assert.equal(await ask("unknown"), "code 3 after 310 ms");
     servers[0] = always({ afterMs: 2_500 });
     await clock.run(3_500);
     assert.equal(await ask("b.test"), "server 0 after 2500 ms");
+  });
+
+  it("skips a server whose errors come only after the ARP timeout, until it is back", async () => {
+    const servers: Server[] = [always("lateError"), quick];
+    const { ask, clock, channels } = setUp(servers);
+    assert.equal(await ask("a.test"), "server 1 after 3000 ms");
+    assert.equal(await ask("b.test"), "server 1 after 310 ms");
+    servers[0] = always({ afterMs: 2_500 });
+    await clock.run(11_000);
+    assert.equal(await ask("b.test"), "server 0 after 2500 ms");
+    assert.deepEqual([channels.size, clock.pending], [0, 0]);
+  });
+
+  it("keeps the precedence of a server that answers only its own zones", async () => {
+    const corp: Server = (name) => (name === "corp" ? { afterMs: 900 } : "drop");
+    const { ask } = setUp([corp, always({ code: 3 })]);
+    await ask("corp");
+    assert.equal(await ask("a.test"), "code 3 after 4800 ms");
+    assert.equal(await ask("corp"), "server 0 after 900 ms");
   });
 
   it("learns nothing from a name for which a server is silent", async () => {
@@ -190,6 +212,14 @@ describe("the options of resolv.conf", () => {
       forwardSettings(upstreams, random).servers.map(({ address }) => address),
     );
     assert.deepEqual(new Set(orders.map(String)), new Set(["a,b,c", "b,c,a", "c,a,b"]));
+  });
+
+  it("gives no server longer than the first", () => {
+    const { servers } = forwardSettings({ servers: ["a", "b", "c"], options: [] }, seededRandom(1));
+    assert.deepEqual(
+      servers.map(({ timeoutMs }) => timeoutMs),
+      [4_800, 2_800, 4_800],
+    );
   });
 
   it("knows which ones make a client wait longer", () => {
