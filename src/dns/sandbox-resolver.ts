@@ -166,11 +166,19 @@ export class SandboxResolver {
 
   #onConnection(socket: TcpSocket): void {
     this.#connections.add(socket);
-    socket.setTimeout(connectionIdleMs, () => socket.destroy());
+    let pending = 0;
+    // A client that waits for a forwarded query is not idle. Writing the response restarts the timeout.
+    socket.setTimeout(connectionIdleMs).on("timeout", () => pending === 0 && socket.destroy());
     socket.on("error", () => {});
     socket.on("close", () => this.#connections.delete(socket));
-    const answer = (packet: Buffer) =>
-      this.#answerStream(packet).catch((error: unknown) => void this.#onFailure(error));
+    const answer = (packet: Buffer) => {
+      pending += 1;
+      return this.#answerStream(packet)
+        .catch((error: unknown) => void this.#onFailure(error))
+        .finally(() => {
+          pending -= 1;
+        });
+    };
     void serveConnection(socket, answer);
   }
 

@@ -17,6 +17,7 @@ for ((failures = 0; failures < 30; failures++)); do
   done
   ((left > 0)) || kill -KILL $pid
   wait $pid && exit
+  echo "the resolver has exited with status $?" >&2
   if ((SECONDS > 2)); then failures=0; elif ((failures > 1)); then sleep 1; fi
 done`;
 

@@ -188,6 +188,13 @@ describe("DNS forwarding", function () {
     assert.match(String(await lookUpIn(task, ["x-x-answer.icmp.test"])), /^198\.18\.2\.0/);
   });
 
+  it("keeps a TCP connection whose query takes longer than the idle timeout", async () => {
+    await useServers({ servers: [["up"], ["up"]], options: "timeout:12" });
+    const resolvConf = "nameserver 127.0.0.11\noptions use-vc\n";
+    const found = await glibcLookups(`/proc/${task}/ns/net`, resolvConf, ["silent-answer.vc.test"]);
+    assert.match(String(found), /^198\.18\.1\.0/);
+  });
+
   it("answers SRV of its own names although all servers are dead", async () => {
     await useServers({ servers: [["dead"]] });
     for (const name of ["proxy", "tasks.proxy", "proxy.front"])
