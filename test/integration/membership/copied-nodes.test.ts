@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { rmSync } from "node:fs";
+import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { HostReportJson } from "../../../src/api/wire/host-report.ts";
 import { must } from "../../../src/base/assert.ts";
@@ -100,7 +100,9 @@ describe("a machine with a copy of a node's data root", function () {
     await call(copy, "POST", "/swarm/leave?force=1");
     await copy.stop();
     await call(manager, "DELETE", "/services/later");
-    await until("no tasks", waitTimeoutMs, async () => (await containersOf(worker)) === 0);
+    // The next test copies this folder, which must not change meanwhile.
+    const containers = join(worker.host.stateDir, "d/containers/containers");
+    await until("no containers", waitTimeoutMs, async () => readdirSync(containers).length === 0);
   });
 
   it("is refused if it is a worker's, also while the original restarts", async () => {
