@@ -163,6 +163,10 @@ export function isTruncated(packet: Buffer): boolean {
   return (packet.readUInt16BE(headerOffsets.flags) & flagMasks.truncated) !== 0;
 }
 
+export function hasAnswers(packet: Buffer): boolean {
+  return packet.readUInt16BE(headerOffsets.answerCount) > 0;
+}
+
 /** The response code of a packet. */
 export function responseCodeOf(packet: Buffer): number {
   return packet.readUInt16BE(headerOffsets.flags) & flagMasks.responseCode;

@@ -37,8 +37,9 @@ export function needsResolver(
   isIpv6Only: boolean,
 ): boolean {
   if (hasNames) return true;
-  const hasIpv6Server = host.servers.some((server) => server.includes(":"));
-  return dns.length === 0 && (isIpv6Only || hasIpv6Server || usesLocalServer(host));
+  // Otherwise the queries leave from the container, where its own firewall or VPN applies to them.
+  const lacksIpv4Server = host.servers.every((server) => server.includes(":"));
+  return dns.length === 0 && (isIpv6Only || lacksIpv4Server || usesLocalServer(host));
 }
 
 /** The container's resolv.conf. `usesEmbeddedResolver` is the result of `needsResolver` for `hasNames`. */

@@ -1,7 +1,7 @@
 import { setStarvationAwareTimer } from "../../base/async/starvation-aware-timer.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Channel, OpenChannel, Transport } from "../sockets/upstream-channel.ts";
-import { isResponseTo, isServerFailure, isTruncated } from "../wire.ts";
+import { hasAnswers, isResponseTo, isServerFailure, isTruncated } from "../wire.ts";
 import { chooseResponse, type Outcome } from "./choose-response.ts";
 import type { ForwardSettings, UpstreamServer } from "./forward-settings.ts";
 import type { HealthChecks } from "./health-checks.ts";
@@ -103,6 +103,9 @@ export class Lookup {
       onPacket: (response) => {
         if (!isResponseTo(response, id, question)) return;
         this.#deps.health.recordResponse(exchange.address, packet);
+        const isOwnUdp = transport === "udp" && this.#request.transport === "udp";
+        if (isOwnUdp && isTruncated(response) && !hasAnswers(response))
+          return this.#complete(exchange, response);
         const isIncomplete = this.#request.transport === "tcp" && isTruncated(response);
         this.#end(exchange, isIncomplete && transport === "udp" ? "unreachable" : response);
       },
@@ -111,6 +114,24 @@ export class Lookup {
         if (transport === "tcp" && !settings.isTcpOnly) this.#connect(exchange, "udp");
         else this.#end(exchange, "unreachable");
       },
+    });
+    exchange.channel.send(packet);
+  }
+
+  /**
+   * Fetches the records of an empty, truncated response by TCP, for clients that cannot do so. The truncated response is
+   * used if that fails or takes long.
+   */
+  #complete(exchange: Exchange, truncated: Buffer): void {
+    const { packet, id, question, settings } = this.#request;
+    const giveUp = () => this.#end(exchange, truncated);
+    close(exchange);
+    exchange.resendTimer = this.#deps.clock.setTimer(settings.resendMs, giveUp);
+    exchange.channel = this.#deps.open(exchange.address, "tcp", {
+      onPacket: (response) => {
+        if (isResponseTo(response, id, question)) this.#end(exchange, response);
+      },
+      onError: giveUp,
     });
     exchange.channel.send(packet);
   }

@@ -63,9 +63,10 @@ describe("resolv.conf of a container", () => {
     assert.equal(needsResolver(false, none, { ...host, servers: ["fe80::1%eth0"] }, false), true);
     assert.equal(needsResolver(false, { ...none, dns: ["1.1.1.1"] }, local, false), false);
   });
-  it("names the resolver if the host has an IPv6 name server or no IPv4, and then adds no ndots", () => {
+  it("names the resolver if the host has no IPv4 name server or no IPv4, and then adds no ndots", () => {
     const mixed = { servers: ["10.0.0.1", "fe80::53%eth0"], search: [], options: [] };
-    assert.equal(needsResolver(false, none, mixed, false), true);
+    assert.equal(needsResolver(false, none, mixed, false), false);
+    assert.equal(needsResolver(false, none, mixed, true), true);
     assert.equal(needsResolver(false, none, { ...host, servers: ["2001:db8::53"] }, false), true);
     assert.equal(needsResolver(false, none, host, true), true);
     assert.equal(needsResolver(false, { ...none, dns: ["1.1.1.1"] }, mixed, true), false);
