@@ -30,7 +30,7 @@ export interface ServingParts extends CoreManager {
 /** Adds a manager's gRPC services to the daemon's server. Returns a function that removes them. */
 export function addManagerServices(
   parts: ServingParts,
-  { server, channels }: Pick<ManagerDeps, "server" | "channels">,
+  { server, channels, epoch }: Pick<ManagerDeps, "server" | "channels" | "epoch">,
 ): () => void {
   const { store, leaderUpdates, signer, leaderAddress, readBarrier, raft, clock, random } = parts;
   const added: string[] = [];
@@ -45,7 +45,13 @@ export function addManagerServices(
     controlRoles(),
   );
   const recordedAddress = (nodeId: string) => store.view().get("node", nodeId)?.status?.addr;
-  const dispatcher = { active: parts.dispatcher, leaderAddress, recordedAddress, readBarrier };
+  const dispatcher = {
+    active: parts.dispatcher,
+    leaderAddress,
+    recordedAddress,
+    readBarrier,
+    epoch,
+  };
   add("Dispatcher", dispatcherHandlers(dispatcher, leaderUpdates, parts.started), dispatcherRoles);
   add("NodeCa", caHandlers({ state: createCaState(parts), signer, clock, random }), caRoles);
   const membership = raftMembershipHandlers({ raft, store, channels, random });

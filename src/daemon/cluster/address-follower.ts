@@ -11,7 +11,6 @@ import type { Worker } from "../../worker/worker.ts";
 import { redetectAddresses, type StoredAddresses } from "../config/address-origins.ts";
 import type { MemberState } from "../state/member-file.ts";
 import type { SwarmMember } from "../state/swarm-view.ts";
-import { withDeparture } from "./departures.ts";
 
 const checkMs = 3_000;
 /** Node states in the store may be stale for this long after a manager starts or changes its address. */
@@ -24,8 +23,6 @@ export interface AddressFollowerDeps {
   };
   /** The node's addresses, with replacements for those that the host has lost. */
   readonly detect: () => StoredAddresses;
-  /** Whether the host lacks an address of the node. */
-  readonly isAddressLost: () => boolean;
   readonly record: {
     readonly state: MemberState;
     change(change: Partial<MemberState>): Promise<void>;
@@ -46,8 +43,6 @@ export class AddressFollower {
   #timer: Timer | undefined;
   #checking: Promise<void> = Promise.resolve();
   #isAnnouncing = false;
-  /** Whether other nodes could reach this one at its advertised address since it started. */
-  #hasHadAddress = false;
   #settlingSinceMs: number;
 
   constructor(deps: AddressFollowerDeps) {
@@ -90,25 +85,15 @@ export class AddressFollower {
     log.info({ advertiseAddress, dataPathAddress }, "this node has a new address");
     this.#settlingSinceMs = clock.monotonic();
     const movedFrom = hasMoved ? before.advertiseAddress : before.movedFrom;
-    const raft = node.raftStatus();
-    const logIndex = this.#hasHadAddress ? raft?.lastIndex : raft?.bootIndex;
-    const isDeparture = hasMoved && before.raftId !== 0;
-    const saved = record.change({
-      advertiseAddress,
-      dataPathAddress,
-      origins,
-      movedFrom,
-      ...(isDeparture && { departures: withDeparture(before, logIndex) }),
-    });
+    const saved = record.change({ advertiseAddress, dataPathAddress, origins, movedFrom });
     node.worker()?.refreshDescription();
     if (hasMoved) onMoved();
     await saved;
   }
 
   async #check(): Promise<void> {
-    const { node, record, detect, isAddressLost } = this.#deps;
+    const { node, record, detect } = this.#deps;
     await this.moveTo(detect());
-    this.#hasHadAddress ||= !isAddressLost();
     this.#recordInRaft();
     if (record.state.movedFrom === undefined || !this.#isMoveComplete()) return;
     await record.change({ movedFrom: undefined });

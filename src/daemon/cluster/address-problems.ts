@@ -63,7 +63,7 @@ export function addressProblems(inputs: AddressCheckInputs): HostProblem[] {
     });
     return problems;
   }
-  if (movedFrom === undefined) return problems;
+  if (movedFrom === undefined || problems.length > 0) return problems;
   problems.push({
     problem: `this node has moved from ${movedFrom} to ${advertiseAddress}, and has not found a leader`,
     effect: "It gets no changes, and counts as down.",

@@ -1,7 +1,7 @@
 import { splitHostPort } from "../../base/ip.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import type { Departure, ManagerAddress } from "../../rpc/discovery/announcement.ts";
+import type { EpochEnd, ManagerAddress } from "../../rpc/discovery/announcement.ts";
 import type { DiscoveryState } from "../../rpc/discovery/discovery-loop.ts";
 import { versionOf } from "../../store/objects.ts";
 
@@ -15,15 +15,15 @@ export interface RecordedCluster {
   readonly managers: readonly ManagerAddress[];
   /** The data path addresses of the nodes that share a network with this one. */
   readonly dataPathAddresses: readonly string[];
-  /** The Raft index of this node's registration with the leader. */
-  readonly sessionIndex: number;
+  /** The epoch and the Raft index of this node's registration with a swarm's only manager. */
+  readonly registration: EpochEnd | undefined;
   /** The tasks that are assigned to this node. */
   readonly tasks: Iterable<Task>;
   /** Undefined unless a manager runs on this node. */
   readonly manager:
     | {
         readonly hasLeader: boolean;
-        readonly departures: readonly Departure[];
+        readonly epochs: readonly EpochEnd[];
         readonly members: readonly ManagerAddress[];
         readonly nodes: readonly Node[];
       }
@@ -53,10 +53,11 @@ export function discoveryStateOf(cluster: RecordedCluster): DiscoveryState {
     manager !== undefined && (!manager.hasLeader || !others.some(isConnected));
   const seenIndex = [...cluster.tasks].reduce(
     (max, task) => Math.max(max, versionOf(task)),
-    cluster.sessionIndex,
+    cluster.registration?.lastIndex ?? 0,
   );
-  const departures = manager?.departures ?? [];
-  return { managers, hosts, isIncomplete, isIsolatedManager, departures, seenIndex };
+  const seen = { id: cluster.registration?.id ?? "", lastIndex: seenIndex };
+  const epochs = manager?.epochs ?? [];
+  return { managers, hosts, isIncomplete, isIsolatedManager, epochs, seen };
 }
 
 function isConnected({ status }: Node): boolean {

@@ -6,7 +6,6 @@ import type { InitSwarmOptions } from "../../rest/backend.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
 import type { RequestedAddresses } from "../config/addresses.ts";
 import type { MemberState } from "../state/member-file.ts";
-import { withDeparture } from "./departures.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
 import { chooseOwnAddresses } from "./own-addresses.ts";
 
@@ -73,7 +72,7 @@ export function forcedManagerState(
   return {
     ...state,
     ...chosen,
-    ...(hasMoved && { movedFrom: state.advertiseAddress, departures: withDeparture(state) }),
+    ...(hasMoved && { movedFrom: state.advertiseAddress }),
     ...(keepsAddresses && { origins: state.origins }),
     // With a new id, messages that the other managers still send to the old one are refused.
     raftId: newRaftId(new Set([state.raftId]), random),

@@ -59,7 +59,7 @@ export interface ManagerHostDeps
       "managerPlatform" | "onRaftFailed" | "clock" | "random" | "log" | "meter"
     > {
   readonly identity: IdentitySource;
-  readonly discovery: Pick<NodeDiscovery, "book" | "serve">;
+  readonly discovery: Pick<NodeDiscovery, "book" | "serve" | "epoch" | "beginEpoch">;
   readonly proxies: Proxies;
   /** Undefined until the worker of this node has started. */
   readonly imageSource: () => ImageSourceDeps | undefined;
@@ -71,8 +71,8 @@ export interface ManagerHostDeps
    * had acknowledged.
    */
   readonly onRefused: (reason: string) => void;
-  /** Called with the last index of the log at the start, before the manager runs its loops. */
-  readonly onRaftBooted: (bootIndex: number) => Promise<void>;
+  /** The IP addresses of this node that its host no longer has. */
+  readonly lostAddresses: () => readonly string[];
   /** Called with the "host:port" of each new leader. */
   readonly onLeader: (address: string) => void;
 }
@@ -129,6 +129,7 @@ export async function startManagerHost(
       {
         ...deps,
         server,
+        epoch: () => deps.discovery.epoch,
         hosts: hostWatches(server, clock),
         startRaft: async (parts) => {
           raft = await startRaft(parts, options, { ...deps, server, closing });
@@ -145,9 +146,7 @@ export async function startManagerHost(
           });
           closing.push(async () => unsubscribe());
           releaseLinks?.();
-          await deps.onRaftBooted(raft.status().bootIndex).catch((error: unknown) => {
-            log.warn({ err: errorMessage(error) }, "could not store this node's addresses");
-          });
+          await deps.discovery.beginEpoch(raft.status().bootIndex);
           return raft;
         },
       },

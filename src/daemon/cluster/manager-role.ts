@@ -1,11 +1,12 @@
+import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
 import type { NewCluster } from "../../manager/cluster-init.ts";
 import type { NodeWorker } from "../../platform/worker/node-platform.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
+import { lostAddresses } from "../config/address-origins.ts";
 import type { CurrentIdentity } from "../keys/current-identity.ts";
-import { departuresOf } from "./departures.ts";
 import { mustRejoinRaft } from "./desired-role.ts";
 import { type ManagerHost, startManagerHost } from "./manager-host.ts";
 import type { MemberRecord } from "./member-record.ts";
@@ -107,7 +108,7 @@ export class ManagerRole {
         log,
         meter,
         onRaftId: (raftId) => this.#node.record.change({ raftId }),
-        onRaftBooted: (bootIndex) => this.#completeDepartures(bootIndex),
+        lostAddresses: () => lostAddresses(this.#node.record.state, networkInterfaces()),
         onLeader: (address) => this.#node.worker()?.followLeader(address),
         onRaftFailed: this.#deps.onRaftFailed,
         onRefused: this.#node.onRefused,
@@ -126,13 +127,6 @@ export class ManagerRole {
     if (isBeginning || takingOver !== undefined) {
       await this.#node.record.change({ isBeginning: undefined, takingOver: undefined });
     }
-  }
-
-  // The next start would have another `bootIndex`.
-  async #completeDepartures(bootIndex: number): Promise<void> {
-    const { record } = this.#node;
-    if (record.state.departures?.some(({ logIndex }) => logIndex === undefined))
-      await record.change({ departures: departuresOf(record.state, bootIndex) });
   }
 
   async #stopHost(): Promise<void> {

@@ -1,4 +1,5 @@
 import { errorMessage } from "../../base/errors.ts";
+import { newId } from "../../base/ids.ts";
 import { splitHostPort } from "../../base/ip.ts";
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
 import { copiedNodeText } from "../../model/copied-node.ts";
@@ -18,10 +19,10 @@ import { versionOf } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import type { Refusal } from "../../worker/agent/refusal.ts";
 import type { Worker } from "../../worker/worker.ts";
-import { storedManagers } from "../state/member-file.ts";
+import { type MemberState, storedManagers } from "../state/member-file.ts";
 import type { SwarmMember } from "../state/swarm-view.ts";
-import { departuresOf } from "./departures.ts";
 import { discoveryStateOf } from "./discovery-state.ts";
+import { epochEnds, withEpoch } from "./epochs.ts";
 import type { MemberRecord } from "./member-record.ts";
 
 export interface NodeDiscoveryDeps
@@ -43,15 +44,15 @@ export class NodeDiscovery {
   readonly #loop: DiscoveryLoop;
   /** The managers as the leader has last sent them, or as they were stored. */
   #recorded: readonly ManagerAddress[];
-  /** The last session, and the value of `MemberState.sessionIndex` for it. */
-  #session: { readonly id: string; readonly index: number | undefined };
+  #sessionId = "";
+  #registration: MemberState["registration"];
 
   constructor(deps: NodeDiscoveryDeps) {
     const { record, stopping } = deps;
     const { nodeId } = record.state;
     this.#deps = deps;
     this.#recorded = storedManagers(record.state);
-    this.#session = { id: "", index: record.state.sessionIndex };
+    this.#registration = record.state.registration;
     this.book = new AddressBook(() => ({ nodeId, address: record.state.advertiseAddress }));
     this.book.onChange(() => this.#saveInBackground());
     this.#loop = new DiscoveryLoop({
@@ -97,11 +98,27 @@ export class NodeDiscovery {
     const managers = message.managers.flatMap(({ peer }) => peer ?? []);
     if (managers.length === 0) return;
     this.#recorded = managers;
-    const { sessionId: id, node } = message;
+    const { sessionId, node, leaderEpoch: id } = message;
     const hasOnlyManager = managers.length === 1 && managers[0]?.nodeId !== node?.id;
-    if (id !== this.#session.id || this.#session.index === undefined || !hasOnlyManager)
-      this.#session = { id, index: hasOnlyManager && node ? versionOf(node) : undefined };
+    // The first registration of a session is enough, and spares a write at each change of the node.
+    if (sessionId !== this.#sessionId || !hasOnlyManager) this.#registration = undefined;
+    if (hasOnlyManager && node && id) this.#registration ??= { id, lastIndex: versionOf(node) };
+    this.#sessionId = sessionId;
     this.#saveInBackground();
+  }
+
+  /** The id of this manager's current epoch. */
+  get epoch(): string | undefined {
+    return this.#deps.record.state.epochs?.at(-1)?.id;
+  }
+
+  /** Must be called when Raft has started, before the manager opens sessions. Never rejects. */
+  async beginEpoch(bootIndex: number): Promise<void> {
+    const { record, random, log } = this.#deps;
+    const epochs = withEpoch(record.state.epochs ?? [], { id: newId(random), bootIndex });
+    await record.change({ epochs }).catch((error: unknown) => {
+      log.warn({ err: errorMessage(error) }, "could not store this manager's epoch");
+    });
   }
 
   /** See `DiscoveryLoop.unfollowed`. */
@@ -112,7 +129,7 @@ export class NodeDiscovery {
   /** Must be called when the node's advertised address has changed. */
   onMoved(): void {
     this.book.notify();
-    this.#loop.wake();
+    this.#loop.announceMove();
   }
 
   /** Replaces the list with unverified "host:port" addresses, until a leader sends its own. */
@@ -151,12 +168,12 @@ export class NodeDiscovery {
       hasSession: worker.hasSession,
       managers: this.#recorded,
       dataPathAddresses: endpoints.map(({ dataPathAddress }) => dataPathAddress),
-      sessionIndex: this.#session.index ?? 0,
+      registration: this.#registration,
       tasks: worker.assigned().task.values(),
       manager: raft &&
         view && {
           hasLeader: raft.leaderId !== 0,
-          departures: departuresOf(record.state, raft.bootIndex),
+          epochs: epochEnds(record.state.epochs ?? [], raft.lastIndex),
           members: raft.recordedMembers,
           nodes: [...view.all("node")],
         },
@@ -173,12 +190,12 @@ export class NodeDiscovery {
   async #save(): Promise<void> {
     const { record, stopping } = this.#deps;
     const knownManagers = this.managers();
-    const sessionIndex = this.#session.index;
+    const registration = this.#registration;
     const isStored =
       JSON.stringify(knownManagers) === JSON.stringify(storedManagers(record.state)) &&
-      sessionIndex === record.state.sessionIndex;
+      registration === record.state.registration;
     if (isStored || stopping.aborted) return;
     const managers = knownManagers.map(({ address }) => address);
-    await record.change({ knownManagers, managers, sessionIndex });
+    await record.change({ knownManagers, managers, registration });
   }
 }

@@ -1,4 +1,3 @@
-import { networkInterfaces } from "node:os";
 import { runAll } from "../../base/async/run-all.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
@@ -12,7 +11,7 @@ import type { TlsIdentity } from "../../rpc/credentials.ts";
 import type { Contact } from "../../rpc/discovery/announcement.ts";
 import { contactNode } from "../../rpc/discovery/exchange-announcements.ts";
 import type { Refusal } from "../../worker/agent/refusal.ts";
-import { lostAddresses, type StoredAddresses } from "../config/address-origins.ts";
+import type { StoredAddresses } from "../config/address-origins.ts";
 import { CurrentIdentity } from "../keys/current-identity.ts";
 import type { MemberState } from "../state/member-file.ts";
 import { AddressFollower, detectAddresses } from "./address-follower.ts";
@@ -57,7 +56,6 @@ export class NodeRunner {
     this.#addresses = new AddressFollower({
       node: this,
       record,
-      isAddressLost: () => lostAddresses(record.state, networkInterfaces()).length > 0,
       detect: () => detectAddresses(this),
       onMoved: () => this.#discovery.onMoved(),
       stopping,

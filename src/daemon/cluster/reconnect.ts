@@ -5,6 +5,7 @@ import { formatHostPort, isLoopback, splitHostPort } from "../../base/ip.ts";
 import { defaultSwarmPort, workerImagePort } from "../../model/defaults.ts";
 import type { ReconnectOptions, ReconnectResult } from "../../rest/backend/swarm-reconnect.ts";
 import type { Contact } from "../../rpc/discovery/announcement.ts";
+import { nodePorts } from "../../rpc/discovery/discovery-loop.ts";
 import { originsOf, type StoredAddresses } from "../config/address-origins.ts";
 import { chooseAddresses, type Interfaces, isWildcard } from "../config/addresses.ts";
 import { forcedAddresses } from "./force-new-cluster.ts";
@@ -26,7 +27,8 @@ export async function reconnect(
 ): Promise<ReconnectResult> {
   if (node.isLocked) throw lockedError();
   if (node.refusal !== "") throw failedPrecondition(node.refusal);
-  const targets = new Map(remoteAddresses.map((text) => [text, withNodePorts(text)]));
+  const ports = nodePorts(node.peers());
+  const targets = new Map(remoteAddresses.map((text) => [text, withPorts(text, ports)]));
   const requested = { advertiseAddress, dataPathAddress };
   const moved =
     advertiseAddress || dataPathAddress
@@ -94,8 +96,8 @@ export function movedAddresses(
 }
 
 /** Without a port, a host may be a manager or a worker. Throws INVALID_ARGUMENT for a malformed address. */
-function withNodePorts(text: string): string[] {
+function withPorts(text: string, defaultPorts: readonly number[]): string[] {
   const { host, port } = splitHostPort(text, 0);
-  const ports = port === 0 ? [defaultSwarmPort, workerImagePort] : [port];
+  const ports = port === 0 ? defaultPorts : [port];
   return ports.map((each) => formatHostPort(host, each));
 }

@@ -22,6 +22,7 @@ export interface DispatcherServerDeps {
   /** Returns the dispatcher that runs in this process; undefined unless this manager is the leader. */
   readonly active: () => Dispatcher | undefined;
   readonly leaderAddress: () => string | undefined;
+  readonly epoch?: (() => string | undefined) | undefined;
   /** The IP address in a node's status. Used for relayed sessions, whose source address is the relay's. */
   readonly recordedAddress?: (nodeId: string) => string | undefined;
 }
@@ -73,7 +74,11 @@ export function dispatcherHandlers(
         ? deps.recordedAddress?.(nodeIdOf(context)) || (description?.dataPathAddress ?? "")
         : splitHostPort(context.remoteAddress, 0).host;
       const write = (message: SessionMessageInput) =>
-        stream.write({ ...message, takesStatusStream: true });
+        stream.write({
+          ...message,
+          takesStatusStream: true,
+          ...defined({ leaderEpoch: deps.epoch?.() }),
+        });
       checkDescription(nodeIdOf(context), description);
       // Nodes learn of a new leader before it is ready. Wait instead of rejecting them, because a rejected node backs
       // off and may then retry the dead leader.

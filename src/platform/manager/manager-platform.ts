@@ -1,6 +1,5 @@
 import type { Proxies } from "../../base/http/choose-proxy.ts";
 import type { Logger } from "../../base/log.ts";
-import type { Peer } from "../../gen/skep/Peer.ts";
 import type { Problem } from "../../gen/skep/Problem.ts";
 import type { CoreLeader, CoreManager, ManagerAdditions } from "../../manager/additions.ts";
 import { startAll } from "../../manager/common/loop.ts";
@@ -18,6 +17,7 @@ import { Notifier } from "./health/alerts/notifier.ts";
 import { postMessage } from "./health/alerts/post-message.ts";
 import { Journal } from "./health/journal/journal.ts";
 import { ProblemWatch } from "./health/journal/problem-watch.ts";
+import type { OwnAddresses } from "./health/problems/address-changes.ts";
 import { listProblems } from "./health/problems/find-problems.ts";
 import { noLeaderProblem } from "./health/problems/node-problems.ts";
 import { DelegatedLogins } from "./images/delegated-logins.ts";
@@ -31,6 +31,8 @@ export interface ManagerPlatformDeps extends CoreManager {
   /** Where metric history and the event journal are stored. If unset, only recent entries are retained, in memory. */
   readonly historyFolder?: string;
   readonly channels: ChannelPool;
+  /** The IP addresses of this node that its host no longer has. */
+  readonly lostAddresses?: () => readonly string[];
   /** Outbound HTTP proxies for webhook and ACME requests. */
   readonly proxies?: Proxies | undefined;
   readonly log: Logger;
@@ -152,8 +154,9 @@ export class ManagerPlatform implements ManagerAdditions {
     return await listProblems(view, this.#deps.clusterClock);
   }
 
-  #self(): Peer | undefined {
-    return this.#deps.peers().find(({ nodeId }) => nodeId === this.#deps.nodeId);
+  #self(): OwnAddresses | undefined {
+    const self = this.#deps.peers().find(({ nodeId }) => nodeId === this.#deps.nodeId);
+    return self && { ...self, lost: this.#deps.lostAddresses?.() };
   }
 
   #leader(): PlatformLeader | undefined {

@@ -7,10 +7,10 @@ export interface ManagerAddress {
   readonly address: string;
 }
 
-/** An address that a manager has left, and the last index that its Raft log had there. */
-export interface Departure {
-  readonly address: string;
-  readonly logIndex: number;
+/** One run of a manager, and the last index that its Raft log reached in it. */
+export interface EpochEnd {
+  readonly id: string;
+  readonly lastIndex: number;
 }
 
 /** What two nodes tell each other during discovery. Its addresses are hints, which the receiver must verify. */
@@ -20,7 +20,7 @@ export interface Announcement {
   /** Where the sender believes the managers to be. A manager lists itself at its advertised address. */
   readonly managers: readonly ManagerAddress[];
   /** Empty on a worker. */
-  readonly departures: readonly Departure[];
+  readonly epochs: readonly EpochEnd[];
 }
 
 /** A node of this cluster that has presented its certificate at `address`. */
@@ -35,23 +35,24 @@ const entriesMax = 32;
 const idLengthMax = 64;
 
 /** Encodes an announcement as one line of JSON. */
-export function encodeAnnouncement({ instanceId, managers, departures }: Announcement): string {
-  return `${JSON.stringify({ instanceId, managers: managers.slice(0, entriesMax), departures })}\n`;
+export function encodeAnnouncement({ instanceId, managers, epochs }: Announcement): string {
+  return `${JSON.stringify({ instanceId, managers: managers.slice(0, entriesMax), epochs })}\n`;
 }
 
 /** Returns undefined for a malformed line. Skips malformed entries, and addresses that are not "ip:port". */
 export function decodeAnnouncement(line: string): Announcement | undefined {
   try {
-    const { instanceId, managers, departures } = JSON.parse(line);
-    if (!isId(instanceId) || !Array.isArray(managers) || !Array.isArray(departures))
-      return undefined;
+    const { instanceId, managers, epochs } = JSON.parse(line);
+    if (!isId(instanceId) || !Array.isArray(managers) || !Array.isArray(epochs)) return undefined;
     return {
       instanceId,
-      managers: withAddresses(managers).flatMap(({ nodeId, address }) =>
-        isId(nodeId) ? { nodeId, address } : [],
+      managers: entriesOf(managers).flatMap(({ nodeId, address }) =>
+        isId(nodeId) && typeof address === "string" && isIpAndPort(address)
+          ? { nodeId, address }
+          : [],
       ),
-      departures: withAddresses(departures).flatMap(({ logIndex, address }) =>
-        typeof logIndex === "number" ? { address, logIndex } : [],
+      epochs: entriesOf(epochs).flatMap(({ id, lastIndex }) =>
+        isId(id) && typeof lastIndex === "number" ? { id, lastIndex } : [],
       ),
     };
   } catch {
@@ -59,15 +60,8 @@ export function decodeAnnouncement(line: string): Announcement | undefined {
   }
 }
 
-type JsonEntry = Partial<Record<string, unknown>>;
-
-function withAddresses(
-  entries: readonly (JsonEntry | null)[],
-): (JsonEntry & { address: string })[] {
-  return entries.slice(0, entriesMax).flatMap((entry) => {
-    const address = entry?.["address"];
-    return typeof address === "string" && isIpAndPort(address) ? { ...entry, address } : [];
-  });
+function entriesOf(list: readonly unknown[]): Partial<Record<string, unknown>>[] {
+  return list.slice(0, entriesMax).map(Object);
 }
 
 function isId(value: unknown): value is string {

@@ -1,4 +1,4 @@
-import type { Contact, Departure, ManagerAddress } from "./announcement.ts";
+import type { Contact, EpochEnd, ManagerAddress } from "./announcement.ts";
 
 /**
  * The address at which to reach a manager from now on, given the nodes that answered in a round of discovery. While the
@@ -21,13 +21,12 @@ export function chooseAddress(
 
 /**
  * The contacts that may be outdated copies of a cluster's only manager, such as snapshots of its virtual machine.
- * `managers` have the addresses in use, and `seenIndex` is the newest Raft entry whose result this node has got there.
- * The real manager commits alone, so it had that entry when it left the address. The current length of a copy's log
- * proves nothing, because the copy has led a cluster of its own since.
+ * `managers` have the addresses in use, and `seen` is the newest Raft entry whose result this node has got. The real
+ * manager commits alone, so it has that entry. The index alone proves nothing, because a copy writes entries of its own.
  */
 export function possibleCopies(
   managers: readonly ManagerAddress[],
-  seenIndex: number,
+  seen: EpochEnd,
   contacts: readonly Contact[],
 ): Contact[] {
   const [only] = managers;
@@ -35,9 +34,8 @@ export function possibleCopies(
   const own = contacts.filter(({ nodeId }) => nodeId === only.nodeId);
   // While the manager answers at its address, `chooseAddress` ignores other instances.
   if (own.some(({ address }) => address === only.address)) return [];
-  const hasEntry = ({ address, logIndex }: Departure) =>
-    address === only.address && logIndex >= seenIndex;
-  return own.filter(({ announcement }) => !announcement?.departures.some(hasEntry));
+  const hasEntry = ({ id, lastIndex }: EpochEnd) => id === seen.id && lastIndex >= seen.lastIndex;
+  return own.filter(({ announcement }) => !announcement?.epochs.some(hasEntry));
 }
 
 /**

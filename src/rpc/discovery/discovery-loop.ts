@@ -9,7 +9,7 @@ import type { Logger } from "../../base/log.ts";
 import { type Random, randomSample } from "../../base/random.ts";
 import { defaultSwarmPort, workerImagePort } from "../../model/defaults.ts";
 import type { AddressBook } from "./address-book.ts";
-import type { Announcement, Contact, Departure, ManagerAddress } from "./announcement.ts";
+import type { Announcement, Contact, EpochEnd, ManagerAddress } from "./announcement.ts";
 import { findOriginal, possibleCopies } from "./choose-address.ts";
 import type { AnnouncementHandler } from "./exchange-announcements.ts";
 import { Hints } from "./hints.ts";
@@ -36,10 +36,10 @@ export interface DiscoveryState {
   readonly isIncomplete: boolean;
   /** Whether this is a manager that no other node is connected to. */
   readonly isIsolatedManager: boolean;
-  /** The addresses that this node has left as a manager. */
-  readonly departures: readonly Departure[];
-  /** The newest Raft entry whose result this node is known to have got. */
-  readonly seenIndex: number;
+  /** This node's runs as a manager. */
+  readonly epochs: readonly EpochEnd[];
+  /** The epoch of this node's last session, and the newest Raft entry whose result the node is known to have got. */
+  readonly seen: EpochEnd;
 }
 
 export interface DiscoveryDeps {
@@ -74,6 +74,7 @@ export class DiscoveryLoop {
   #wasIncomplete = false;
   #isWoken = false;
   #isSearching = false;
+  #hasMoved = false;
   #unfollowed: string | undefined;
 
   constructor(deps: DiscoveryDeps) {
@@ -105,9 +106,15 @@ export class DiscoveryLoop {
     if (this.#isStarted && !this.#isSearching) this.#schedule(pauseMs);
   }
 
+  /** Like `wake`, but the round also tries the nodes that still seem connected, which may not have noticed yet. */
+  announceMove(): void {
+    this.#hasMoved = true;
+    this.wake();
+  }
+
   /** Replies to another node's announcement, and verifies any new address in it. */
   readonly handle: AnnouncementHandler = ({ nodeId, sourceIp }, announcement) => {
-    const own = this.#announcement(this.#deps.state() ?? { managers: [], departures: [] });
+    const own = this.#announcement(this.#deps.state() ?? { managers: [], epochs: [] });
     // A manager behind NAT may not know that its address has changed. The source of its connection shows that.
     const atSource = announcement.managers
       .filter((manager) => manager.nodeId === nodeId && sourceIp !== "")
@@ -127,7 +134,7 @@ export class DiscoveryLoop {
     const state = this.#deps.state();
     if (state === undefined || this.#stop.signal.aborted) return contacts;
     const inUse = this.#announcement(state).managers;
-    const copies = possibleCopies(inUse, state.seenIndex, contacts).filter(
+    const copies = possibleCopies(inUse, state.seen, contacts).filter(
       (contact) => contact.nodeId !== nodeId && !addresses.includes(contact.address),
     );
     const unfollowed = copies[0]?.address;
@@ -170,19 +177,19 @@ export class DiscoveryLoop {
     this.#schedule(this.#isWoken ? pauseMs : this.#backoff.nextMs() * slowdownOf(clock));
   }
 
-  #announcement(state: Pick<DiscoveryState, "managers" | "departures">): Announcement {
+  #announcement(state: Pick<DiscoveryState, "managers" | "epochs">): Announcement {
     const managers = state.managers
       .filter(({ nodeId }) => nodeId !== "")
       .map((record) => ({ nodeId: record.nodeId, address: this.#deps.book.resolve(record) }));
-    return { instanceId: this.#instanceId, managers, departures: state.departures };
+    return { instanceId: this.#instanceId, managers, epochs: state.epochs };
   }
 
   #targets({ managers, hosts, isIncomplete }: DiscoveryState, own: Announcement): string[] {
-    const missing = hosts.flatMap(({ ip, isMissing }) => (isMissing ? ip : []));
-    const ips = [...new Set(isIncomplete ? [...missing, ...this.#hints.former()] : [])];
-    // DHCP may have given a manager's address to a worker or the reverse, so each host is tried at the ports of both.
-    const managerPorts = managers.map(({ address }) => splitHostPort(address, 0).port);
-    const ports = [...new Set([defaultSwarmPort, workerImagePort, ...managerPorts])];
+    const hasMoved = this.#hasMoved;
+    this.#hasMoved = false;
+    const missing = hosts.flatMap(({ ip, isMissing }) => (isMissing || hasMoved ? ip : []));
+    const ips = [...new Set(isIncomplete || hasMoved ? [...missing, ...this.#hints.former()] : [])];
+    const ports = nodePorts(managers);
     const remote = ips.filter((ip) => ip !== "" && !isLoopback(ip));
     return [
       ...own.managers.flatMap(({ nodeId, address }) =>
@@ -216,6 +223,12 @@ export class DiscoveryLoop {
     await Promise.all(addresses.map(visit));
     return contacts;
   }
+}
+
+/** The ports at which a host may be a node. DHCP may have given a manager's address to a worker, or the reverse. */
+export function nodePorts(managers: readonly ManagerAddress[]): number[] {
+  const managerPorts = managers.map(({ address }) => splitHostPort(address, defaultSwarmPort).port);
+  return [...new Set([defaultSwarmPort, workerImagePort, ...managerPorts])];
 }
 
 /**

@@ -76,10 +76,11 @@ describe("a machine with a copy of a node's data root", function () {
 
   it("gets no worker if it is an outdated manager's, and stops when the original is back", async () => {
     const root = join(copy.host.stateDir, "d");
-    await manager.stop();
+    // Like a snapshot of a running machine, the copy shares the original's current epoch.
+    manager.signal("SIGSTOP");
     rmSync(root, { recursive: true, force: true });
     execFileSync("cp", ["-a", join(manager.host.stateDir, "d"), root]);
-    await manager.start();
+    manager.signal("SIGCONT");
     await createService(manager, "later", { replicas: "global" });
     await untilTasks(manager, "later", 2);
     await manager.stop();

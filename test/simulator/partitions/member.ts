@@ -61,6 +61,7 @@ export class SimMember {
   readonly #host: MemberHost;
   readonly #daemon: MemberDaemon;
   readonly #world: MemberSurroundings;
+  #hasEpoch = false;
 
   constructor(host: MemberHost, daemon: MemberDaemon, world: MemberSurroundings) {
     this.#host = host;
@@ -92,7 +93,6 @@ export class SimMember {
     this.#follower = new AddressFollower({
       ...deps,
       detect: () => nodeAddressesAt(world.ground.ipOf(name)),
-      isAddressLost: () => false,
       onMoved: () => this.discovery.onMoved(),
     });
     this.discovery.book.onChange(() => manager?.raft?.refreshMembers());
@@ -102,6 +102,14 @@ export class SimMember {
   start(): void {
     void this.#follower.start();
     this.discovery.start();
+  }
+
+  /** Begins the epoch at its first use, because Raft starts in the background here. */
+  epoch(): string | undefined {
+    const raft = must(this.#host.manager?.raft, "raft");
+    if (!this.#hasEpoch) void this.discovery.beginEpoch(raft.status().bootIndex);
+    this.#hasEpoch = true;
+    return this.discovery.epoch;
   }
 
   leaderAddress(): string | undefined {

@@ -14,7 +14,7 @@ import { Hints } from "../../../src/rpc/discovery/hints.ts";
 
 /** A contact with `nodeId` at `address`. It lists m1 at `m1At`. */
 function at(address: string, nodeId: string, { m1At = address, instanceId = "i1" } = {}): Contact {
-  const announcement = { instanceId, departures: [], managers: [{ nodeId: "m1", address: m1At }] };
+  const announcement = { instanceId, epochs: [], managers: [{ nodeId: "m1", address: m1At }] };
   return { address, nodeId, role: nodeId.startsWith("m") ? "manager" : "worker", announcement };
 }
 
@@ -65,24 +65,26 @@ describe("findOriginal", () => {
 });
 
 describe("possibleCopies", () => {
-  const left = (address: string, logIndex: number): Contact => ({
+  const reached = (id: string, lastIndex: number): Contact => ({
     ...older("new"),
-    announcement: { instanceId: "i1", managers: [], departures: [{ address, logIndex }] },
+    announcement: { instanceId: "i1", managers: [], epochs: [{ id, lastIndex }] },
   });
   const cases: Record<string, [contacts: Contact[], managers: string[], want: string[]]> = {
-    "exclude a manager that had all entries when it left": [[left("old", 10)], ["m1"], []],
-    "include one that lacked an entry then": [[left("old", 9)], ["m1"], ["new"]],
-    "include one that never had the address in use": [[left("older", 99)], ["m1"], ["new"]],
+    "exclude a manager that has the entry": [[reached("e1", 10)], ["m1"], []],
+    "include one that was copied before the entry": [[reached("e1", 9)], ["m1"], ["new"]],
+    "include one that has entries of its own instead": [[reached("e2", 99)], ["m1"], ["new"]],
     "include one of an older version": [[older("new")], ["m1"], ["new"]],
-    "exclude one of several managers, which may lag": [[left("old", 9)], ["m1", "m2"], []],
+    "exclude one of several managers, which may lag": [[reached("e1", 9)], ["m1", "m2"], []],
     "exclude workers": [[at("new", "w1")], ["m1"], []],
-    "are none while the manager answers": [[at("old", "m1"), left("old", 9)], ["m1"], []],
+    "are none while the manager answers": [[at("old", "m1"), reached("e1", 9)], ["m1"], []],
   };
   for (const [name, [contacts, ids, want]] of Object.entries(cases)) {
     it(name, () => {
       const managers = ids.map((nodeId) => ({ nodeId, address: "old" }));
       assert.deepEqual(
-        possibleCopies(managers, 10, contacts).map(({ address }) => address),
+        possibleCopies(managers, { id: "e1", lastIndex: 10 }, contacts).map(
+          ({ address }) => address,
+        ),
         want,
       );
     });
@@ -130,7 +132,7 @@ describe("Hints", () => {
 describe("an announcement", () => {
   const withAddress = (address: unknown) => ({
     instanceId: "i1",
-    departures: [{ address: "10.0.0.9:2377", logIndex: 3 }],
+    epochs: [{ id: "e1", lastIndex: 3 }],
     managers: [{ nodeId: "m1", address }],
   });
 
@@ -147,7 +149,7 @@ describe("an announcement", () => {
     });
   }
 
-  for (const line of ["", "null", "[]", '{"instanceId":"i1","departures":[],"managers":7}']) {
+  for (const line of ["", "null", "[]", '{"instanceId":"i1","epochs":[],"managers":7}']) {
     it(`is malformed as '${line}'`, () => assert.equal(decodeAnnouncement(line), undefined));
   }
 });

@@ -1,9 +1,9 @@
 import type { Clock } from "../../../base/clock.ts";
 import { isClusterError } from "../../../base/errors.ts";
 import type { ListProblemsResponse } from "../../../gen/skep/ListProblemsResponse.ts";
-import type { Peer } from "../../../gen/skep/Peer.ts";
 import type { ControlApi } from "../../../manager/control/control-api.ts";
 import type { Store } from "../../../store/store.ts";
+import type { OwnAddresses } from "../health/problems/address-changes.ts";
 import { listProblems } from "../health/problems/find-problems.ts";
 import { noLeaderProblem } from "../health/problems/node-problems.ts";
 import { withProblemTimes } from "../health/problems/problem-times.ts";
@@ -16,8 +16,7 @@ interface LocalResponseDeps {
   readonly leaderAddress: () => string | undefined;
   /** How long this manager has been without a leader. */
   readonly leaderlessMs?: () => number;
-  /** This manager, at its advertised address. */
-  readonly self?: () => Peer | undefined;
+  readonly self?: () => OwnAddresses | undefined;
   readonly timeSeries?: FrameTables;
   readonly clock: Clock;
 }

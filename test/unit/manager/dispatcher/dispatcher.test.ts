@@ -312,7 +312,7 @@ describe("the dispatcher", () => {
           : `endpoint ${assignment?.endpoint?.id} ${assignment?.endpoint?.serving}`,
       );
 
-    async function twoNodes(): Promise<[Agent, Agent]> {
+    async function twoNodes(secondAddress?: string): Promise<[Agent, Agent]> {
       memory.seed("network", aNetwork());
       memory.seed(
         "task",
@@ -320,7 +320,10 @@ describe("the dispatcher", () => {
         onNetwork("task2", "node2", "10.0.1.6/24"),
       );
       await start();
-      const agents: [Agent, Agent] = [await connect("node1"), await connect("node2")];
+      const agents: [Agent, Agent] = [
+        await connect("node1"),
+        await connect("node2", secondAddress),
+      ];
       assert.deepEqual(
         agents.map(({ messages }) => messages[0]?.type),
         ["COMPLETE_SET", "COMPLETE_SET"],
@@ -460,7 +463,8 @@ describe("the dispatcher", () => {
     async function stopUnheard(awaySeconds: number): Promise<Agent> {
       kind = "answering";
       memory.seed("service", aService());
-      const [one] = await twoNodes();
+      // A response at the first node's address would not count for the second.
+      const [one] = await twoNodes("10.77.0.2");
       await stopsWithin(one, awaySeconds);
       await shutDown("task1");
       return one;

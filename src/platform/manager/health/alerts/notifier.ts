@@ -1,10 +1,10 @@
 import { backoffMs } from "../../../../base/async/backoff.ts";
 import { sleep } from "../../../../base/clock.ts";
-import type { Peer } from "../../../../gen/skep/Peer.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { Webhook } from "../../../../gen/skep/Webhook.ts";
 import { durationMs, toTimestamp } from "../../../../model/time.ts";
 import { hostOf } from "../journal/about.ts";
+import type { OwnAddresses } from "../problems/address-changes.ts";
 import { listProblems } from "../problems/find-problems.ts";
 import { noLeaderProblem } from "../problems/node-problems.ts";
 import { withProblemTimes } from "../problems/problem-times.ts";
@@ -28,8 +28,7 @@ const retryMsMax = 300_000;
 export interface NotifierDeps extends HeartbeatDeps {
   readonly nodeId: string;
   readonly hasLeader: () => boolean;
-  /** This manager, at its advertised address. */
-  readonly self?: () => Peer | undefined;
+  readonly self?: () => OwnAddresses | undefined;
   readonly post: typeof postMessage;
 }
 

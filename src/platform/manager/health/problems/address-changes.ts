@@ -1,12 +1,25 @@
 import { splitHostPort } from "../../../../base/ip.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
 import type { Peer } from "../../../../gen/skep/Peer.ts";
 import { defaultSwarmPort } from "../../../../model/defaults.ts";
+import { hasFeature } from "../../../../model/features/features.ts";
 import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 
-/** Advice for a manager without a leader whose advertised address is not the recorded one; otherwise undefined. */
-export function ownAddressAdvice(view: StoreView, self: Peer | undefined): string | undefined {
+/** What a manager knows about its own addresses, without a leader. */
+export interface OwnAddresses extends Peer {
+  /** Those of the node's IP addresses that its host no longer has. */
+  readonly lost?: readonly string[] | undefined;
+}
+
+/** Advice for a manager without a leader whose address is lost, or is not the recorded one; otherwise undefined. */
+export function ownAddressAdvice(
+  view: StoreView,
+  self: OwnAddresses | undefined,
+): string | undefined {
   const node = self && view.get("node", self.nodeId);
+  if (node && self.lost?.length)
+    return `${hostnameOf(node)} no longer has the address ${self.lost[0]}: run "skep system doctor" there`;
   const recorded = node?.managerStatus?.addr ?? "";
   if (!self || !node || recorded === "" || recorded === self.address) return undefined;
   const [from, to] = [recorded, self.address].map(withoutDefaultPort);
@@ -14,7 +27,7 @@ export function ownAddressAdvice(view: StoreView, self: Peer | undefined): strin
 }
 
 /** Advice for a node that is down while all connected managers have new addresses; otherwise "". */
-export function movedManagersAdvice(view: StoreView): string {
+export function movedManagersAdvice(view: StoreView, node: Node): string {
   const managers = [...view.all("node")].filter(
     ({ managerStatus, status }) => managerStatus !== null && status?.state !== "DOWN",
   );
@@ -23,7 +36,10 @@ export function movedManagersAdvice(view: StoreView): string {
   const addresses = [first.description?.movedFrom ?? "", first.managerStatus?.addr ?? ""];
   if (addresses.includes("")) return "";
   const [from, to] = addresses.map(withoutDefaultPort);
-  return `. The address of manager ${hostnameOf(first)} has changed from ${from} to ${to}. If the node runs, check it with "skep system doctor", and run "skep swarm reconnect ${to}" as root there`;
+  const advice = hasFeature(node.description, "discovery")
+    ? `check it with "skep system doctor", and run "skep swarm reconnect ${to}" as root there`
+    : 'run the command of "skep swarm join-token worker" there, without leaving first';
+  return `. The address of manager ${hostnameOf(first)} has changed from ${from} to ${to}. If the node runs, ${advice}`;
 }
 
 function withoutDefaultPort(address: string): string {

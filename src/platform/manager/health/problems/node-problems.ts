@@ -1,6 +1,5 @@
 import { elapsedInWords } from "../../../../base/elapsed.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
-import type { Peer } from "../../../../gen/skep/Peer.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import { defaultSwarmPort } from "../../../../model/defaults.ts";
 import { diskFaultIn, isDiskShortage, shortagesOf } from "../../../../model/pressure.ts";
@@ -8,7 +7,7 @@ import { isUpOn } from "../../../../model/unreachable.ts";
 import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import { nodeListText } from "../../../../model/volumes/volume-notes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { movedManagersAdvice, ownAddressAdvice } from "./address-changes.ts";
+import { movedManagersAdvice, type OwnAddresses, ownAddressAdvice } from "./address-changes.ts";
 import { escalateIf } from "./levels.ts";
 import { nodeSubject, problemOf, swarmSubject } from "./problem.ts";
 
@@ -30,7 +29,7 @@ export function nodeProblems(view: StoreView, node: Node): Problem[] {
     const advice = node.status.hostAnswers
       ? `; its host still answers, ${describeTaskReachability(view, node)}: run "systemctl restart skepd" there, and check that it reaches the managers' port, usually ${defaultSwarmPort}/tcp${jobAdvice}`
       : "";
-    return [problemOf(subject, "node-down", text + (movedManagersAdvice(view) || advice))];
+    return [problemOf(subject, "node-down", text + (movedManagersAdvice(view, node) || advice))];
   }
   const fault = diskFaultIn(shortagesOf(node));
   if (fault !== undefined) {
@@ -85,7 +84,7 @@ export function quorumProblems(view: StoreView): Problem[] {
  * The only problem that a manager without a leader reports, because the rest of its state may be stale. `self` is that
  * manager, at its advertised address.
  */
-export function noLeaderProblem(view: StoreView, self?: Peer): Problem {
+export function noLeaderProblem(view: StoreView, self?: OwnAddresses): Problem {
   const voters = votersOf(view);
   const addressAdvice = ownAddressAdvice(view, self);
   const start = addressAdvice ? `${addressAdvice}. Otherwise start` : "Start";
