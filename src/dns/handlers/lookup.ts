@@ -32,6 +32,8 @@ interface Exchange extends UpstreamServer {
   outcome: Outcome;
   channel?: Channel;
   resendTimer?: Timer;
+  /** The response over UDP, while its records are fetched by TCP. */
+  truncated?: Buffer;
 }
 
 /** Forwards one query: asks the servers in order, sends again, and listens to all of them until the deadline. */
@@ -92,7 +94,7 @@ export class Lookup {
     exchange.resendTimer = clock.setTimer(resendMs, resend);
     if (checksHealth && health.isDown(address, timeoutMs)) this.#after(headStartMs, skipIfDown);
     this.#after(timeoutMs, () => {
-      if (isListening(exchange)) this.#record(exchange, "overdue");
+      if (isListening(exchange)) this.#record(exchange, exchange.truncated ?? "overdue");
     });
   }
 
@@ -103,8 +105,11 @@ export class Lookup {
       onPacket: (response) => {
         if (!isResponseTo(response, id, question)) return;
         this.#deps.health.recordResponse(exchange.address, packet);
-        const isOwnUdp = transport === "udp" && this.#request.transport === "udp";
-        if (isOwnUdp && isTruncated(response) && !hasAnswers(response))
+        const mayComplete =
+          this.#request.transport === "udp" &&
+          transport === "udp" &&
+          exchange.outcome === "pending";
+        if (mayComplete && isTruncated(response) && !hasAnswers(response))
           return this.#complete(exchange, response);
         const isIncomplete = this.#request.transport === "tcp" && isTruncated(response);
         this.#end(exchange, isIncomplete && transport === "udp" ? "unreachable" : response);
@@ -126,6 +131,7 @@ export class Lookup {
     const { packet, id, question, settings } = this.#request;
     const giveUp = () => this.#end(exchange, truncated);
     close(exchange);
+    exchange.truncated = truncated;
     exchange.resendTimer = this.#deps.clock.setTimer(settings.resendMs, giveUp);
     exchange.channel = this.#deps.open(exchange.address, "tcp", {
       onPacket: (response) => {
