@@ -39,7 +39,11 @@ const scenarios: Record<string, Scenario> = {
   "one server": { servers: [["up"]], behaviours: [...anyBehaviour, "late"] },
   "three servers": { servers: [["up"], ["up"], ["up"]] },
   "a dead first server": { servers: [["dead"], ["up"]] },
-  "a closed port and a distant server": { servers: [["closed"], ["distant"], ["up"]] },
+  "a closed port and a distant server": {
+    servers: [["closed"], ["distant"], ["up"]],
+    // The second of three servers gets only 3 s by default, which a distant one can miss on a busy machine.
+    options: "timeout:8",
+  },
   "unreachable servers": {
     servers: [["closed", unreachable[0]], ["closed", unreachable[1]], ["up"]],
   },
