@@ -141,7 +141,6 @@ export class Tunnel {
       this.#device.watch(() => this.#restart());
       const before: Peers = canReuseDevice ? observed.peers : new Map();
       await this.#device.changePeers(desired.peers, before);
-      await this.#endpoints.save(desired.peers);
       // Look for silent peers after rereading the device, and when the last pending handshake ends.
       const shouldCheckPeers = cached === undefined || this.handshakes.isBusy;
       await this.handshakes.poll(desired, before);
@@ -152,6 +151,7 @@ export class Tunnel {
       }
       this.#applied = desired;
       this.#problem = undefined;
+      await this.#endpoints.save(desired.peers);
     } catch (error) {
       this.#fail(error);
     }
