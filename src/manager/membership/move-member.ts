@@ -38,7 +38,8 @@ export async function moveMember(
   const member = members.find((candidate) => candidate.nodeId === nodeId);
   if (member === undefined) throw new ClusterError("NOT_FOUND", `node ${nodeId} is no raft member`);
   const { raftId } = member;
-  // `member.address` is where the leader has found the member. If it responds there and the caller is elsewhere, the caller is a clone, and the two could vote twice in one term.
+  // `member.address` is where the leader has found the member. If it responds there, a caller at another address is a
+  // clone, and the two could vote twice in one term.
   if (raftId !== ownId && member.address !== address && raft.reachable(raftId)) {
     throw failedPrecondition(`node ${nodeId} still answers at ${member.address}`);
   }
