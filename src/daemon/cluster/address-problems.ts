@@ -79,7 +79,7 @@ function replacementAdvice(lostIp: string, { state, managers }: AddressCheckInpu
     return 'run "skep swarm reconnect --data-path-addr ADDRESS" here';
   if (isWildcard(hostOf(state.listenAddress)))
     return 'run "skep swarm reconnect --advertise-addr ADDRESS" here';
-  // Only a new start as a member can change the listen address.
+  // The listen address changes only with a new join or a forced new cluster.
   const rejoinAdvice = 'run "skep swarm leave --force" here, and join again';
   if (state.raftId === 0) return rejoinAdvice;
   // A locked or stopped manager does not know whether it is the only one.

@@ -44,13 +44,13 @@ export async function reconnect(
   }
   if (moved !== undefined) await node.moveTo(moved);
   const hasSession = () => node.worker()?.hasSession === true;
-  const isDone = () => hasSession() && contacts.every((contact) => isInSameSwarm(node, contact));
+  const isDone = () => hasSession() && contacts.every((contact) => hasSameLeader(node, contact));
   const untilMs = clock.monotonic() + sessionWaitMs;
   while (!isDone() && clock.monotonic() < untilMs) await sleep(clock, pollMs, signal);
   return {
     contacts: contacts.map((contact) => ({
       ...contact,
-      isConnected: isInSameSwarm(node, contact),
+      isConnected: hasSameLeader(node, contact),
     })),
     silent,
     isConnected: hasSession(),
@@ -58,7 +58,7 @@ export async function reconnect(
 }
 
 /** Whether a contact has this node's leader, as far as this node can tell. A worker knows only the managers. */
-function isInSameSwarm(node: NodeRunner, { nodeId, role }: Contact): boolean {
+function hasSameLeader(node: NodeRunner, { nodeId, role }: Contact): boolean {
   const view = node.manager()?.store.view();
   if (view !== undefined) return view.get("node", nodeId)?.status?.state === "READY_NODE";
   return role === "worker" || node.peers().some((peer) => peer.nodeId === nodeId);
