@@ -3,6 +3,7 @@ import { PassThrough } from "node:stream";
 import { anySignal } from "../async/any-signal.ts";
 import { ClusterError } from "../errors.ts";
 import type { ResticAccess } from "./access.ts";
+import { type BackupRequest, backupCommand, type OnProgress } from "./backup-command.ts";
 import { failedFor, resticError } from "./failure.ts";
 import { Maintenance } from "./maintenance.ts";
 import {
@@ -14,26 +15,6 @@ import {
 } from "./output.ts";
 import { type Command, newPasswordFile } from "./process.ts";
 import { type CallOptions, type ResticDeps, type ResticOptions, Runner } from "./runner.ts";
-
-export type OnProgress = (doneBytes: number, totalBytes: number) => void;
-
-export interface BackupRequest {
-  /**
-   * Either entries of a folder, stored as "/ENTRY", or a single streamed file. `content` is called again on each retry.
-   */
-  readonly source:
-    | { readonly folder: string; readonly entries: readonly string[] }
-    | { readonly file: string; readonly content: () => AsyncIterable<Uint8Array> };
-  /** Tags must not contain commas. */
-  readonly tags: readonly string[];
-  /** The snapshot's timestamp, truncated to whole seconds. */
-  readonly timeMs?: number;
-  /**
-   * Files with the same path, inode, size and mtime as in this snapshot are skipped. Without a parent, all are read.
-   */
-  readonly parentId?: string | undefined;
-  readonly onProgress?: OnProgress;
-}
 
 export interface BackupResult {
   /** Older restic versions report only the first 8 digits. */
@@ -309,23 +290,4 @@ export class Restic {
       await this.#runner.runWithLock(access, newCommand(), call);
     }
   }
-}
-
-function backupCommand({ host }: ResticAccess, request: BackupRequest): Command {
-  const { source, tags, timeMs, parentId } = request;
-  const args = [
-    ...["backup", "--json", `--host=${host}`, ...tags.map((tag) => `--tag=${tag}`)],
-    ...(timeMs === undefined ? [] : [`--time=${formatResticTime(timeMs)}`]),
-    // restic's own choice of a parent goes by path and time, and might be the snapshot of another volume.
-    ...(parentId === undefined ? ["--force"] : [`--parent=${parentId}`, "--ignore-ctime"]),
-  ];
-  return "folder" in source
-    ? { args: [...args, "--", ...source.entries], cwd: source.folder }
-    : { args: [...args, "--stdin", `--stdin-filename=${source.file}`], input: source.content };
-}
-
-/** "YYYY-MM-DD hh:mm:ss" in UTC, the time zone that restic is run with. */
-function formatResticTime(timeMs: number): string {
-  const iso = new Date(timeMs).toISOString();
-  return `${iso.slice(0, 10)} ${iso.slice(11, 19)}`;
 }

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { Clock } from "../../../../base/clock.ts";
-import { ClusterError, errorMessage } from "../../../../base/errors.ts";
+import { ClusterError } from "../../../../base/errors.ts";
 import { newId } from "../../../../base/ids.ts";
 import type { Logger } from "../../../../base/log.ts";
 import type { Random } from "../../../../base/random.ts";
@@ -8,19 +8,13 @@ import type { Snapshot } from "../../../../base/restic/output.ts";
 import type { Restic } from "../../../../base/restic/restic.ts";
 import type { SnapshotCache } from "../../../../base/restic/snapshot-cache.ts";
 import type { BackupResult } from "../../../../gen/skep/BackupResult.ts";
-import { seriesTags } from "../../../../model/backups/backup-series.ts";
-import { expiredSnapshotIds } from "../../../../model/backups/expiry.ts";
-import { parseRetention } from "../../../../model/backups/retention.ts";
 import { toTimestamp } from "../../../../model/time.ts";
 import type { VolumeFreezer } from "../../../../runtime/freezer/volume-freezer.ts";
 import type { Copies } from "../../../../worker/volumes/copies/copies.ts";
-import {
-  type BackupJob,
-  type BackupMember,
-  forgetWaitMs,
-  type StagedMember,
-} from "./backup-job.ts";
+import type { BackupJob, BackupMember, StagedMember } from "./backup-job.ts";
 import type { Baselines } from "./baselines.ts";
+import { listEarlierSnapshots } from "./earlier-snapshots.ts";
+import { expire } from "./expire.ts";
 import { createPointInTimeCopy } from "./point-in-time-copy.ts";
 import { FullBackupNeeded, removeScratch, scratchOf } from "./scratch.ts";
 import { uploadCopies } from "./upload.ts";
@@ -37,6 +31,7 @@ export interface BackUpDeps {
 }
 
 interface SavedMember extends BackupMember {
+  readonly snapshotId: string;
   readonly result: BackupResult;
 }
 
@@ -57,33 +52,14 @@ export async function backUp(job: BackupJob, deps: BackUpDeps): Promise<BackupRe
   return results;
 }
 
-// Applies the retention policy. Returns a warning, or "".
-async function expire(
-  { access, signal, onProgress }: BackupJob,
-  { command, result }: SavedMember,
-  { restic, snapshotCache }: BackUpDeps,
-): Promise<string> {
-  const retention = parseRetention(command().keep);
-  if (retention === undefined) return "";
-  onProgress("BACKUP_EXPIRING");
-  try {
-    const snapshots = await snapshotCache.list(restic, access, { signal });
-    // Read the command again: the leader may have withdrawn the retention policy (`keep`) during the listing.
-    const { keep, confirmedMs = 0 } = command();
-    const rules = { host: access.host, snapshotId: result.snapshotId, retention, confirmedMs };
-    const ids = keep === "" ? [] : expiredSnapshotIds(snapshots, rules);
-    await restic.forget(access, ids, { signal, lockWaitMs: forgetWaitMs });
-    return "";
-  } catch (error) {
-    return `old backups are removed later: ${errorMessage(error)}`;
-  }
-}
-
 async function save(job: BackupJob, deps: BackUpDeps): Promise<SavedMember[]> {
   const { restic, baselines, clock } = deps;
   job.onProgress("BACKUP_COPYING");
   // Contact the repository first, so that no task is paused for a backup that cannot be stored.
-  const earlier = await listEarlierSnapshots(job, deps);
+  const known = job.members.flatMap(({ command }) => baselines.find(command()) ?? []);
+  const latestIds = known.flatMap(({ snapshotId, markerId }) => [snapshotId, markerId]);
+  const allKnown = known.length === job.members.length;
+  const earlier = await listEarlierSnapshots(job, allKnown ? latestIds : [], restic);
   await removeScratch(scratchOf(deps.copies));
   try {
     const staged = await stage(job, earlier, deps);
@@ -112,22 +88,6 @@ async function save(job: BackupJob, deps: BackUpDeps): Promise<SavedMember[]> {
   } finally {
     await removeScratch(scratchOf(deps.copies));
   }
-}
-
-// A volume's latest backup carries its highest sequence number and all its retention holds. So if the latest backups
-// are known, the other snapshots need not be listed.
-async function listEarlierSnapshots(
-  { members, access, signal }: BackupJob,
-  { restic, baselines }: BackUpDeps,
-): Promise<Snapshot[]> {
-  const known = members.flatMap(({ command }) => baselines.find(command()) ?? []);
-  if (known.length === members.length) {
-    const ids = known.flatMap(({ snapshotId, markerId }) => [snapshotId, markerId]);
-    const found = await restic.snapshots(access, [], { signal }, ids);
-    if (found.length === ids.length) return found;
-  }
-  const allVolumes = "";
-  return await restic.snapshots(access, seriesTags(allVolumes), { signal });
 }
 
 // Assigns each volume a scratch folder, reusing its incremental baseline if the parent snapshot still exists.

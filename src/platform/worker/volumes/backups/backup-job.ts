@@ -1,3 +1,6 @@
+import type { Snapshot } from "../../../../base/restic/output.ts";
+import type { Restic } from "../../../../base/restic/restic.ts";
+import type { CallOptions } from "../../../../base/restic/runner.ts";
 import type { BackupOrder } from "../../../../gen/skep/BackupOrder.ts";
 import type { BackupPhase } from "../../../../gen/skep/BackupPhase.ts";
 import type { RepositoryAccess } from "../../../../gen/skep/RepositoryAccess.ts";
@@ -26,4 +29,27 @@ export interface StagedMember extends BackupMember {
   readonly folder: string;
   /** Set for an incremental backup: the previous backup, whose placeholder files the folder started with. */
   readonly baseline: Baseline | undefined;
+}
+
+/** The context shared by all snapshots of a backup job. */
+export interface Upload {
+  readonly job: BackupJob;
+  readonly restic: Restic;
+  /** A random id that links a data snapshot to its completion marker. */
+  readonly pair: string;
+  readonly timeMs: number;
+  /** Includes at least the last backup of each member. */
+  readonly earlier: readonly Snapshot[];
+}
+
+/** A member whose data is in the repository. */
+export interface UploadedMember extends StagedMember {
+  readonly snapshotId: string;
+  readonly fileBytes: number;
+  readonly diskBytes: number;
+}
+
+/** The options of the restic calls of a job. */
+export function callOptionsOf({ signal, onProgress }: BackupJob): CallOptions {
+  return { signal, onLocked: () => onProgress("BACKUP_LOCKED") };
 }

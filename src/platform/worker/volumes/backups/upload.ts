@@ -1,33 +1,17 @@
-import { hostname } from "node:os";
-import { join } from "node:path";
-import { runCommand } from "../../../../base/command.ts";
 import { failedFor } from "../../../../base/restic/failure.ts";
-import type { Snapshot } from "../../../../base/restic/output.ts";
 import type { Restic } from "../../../../base/restic/restic.ts";
-import type { CallOptions } from "../../../../base/restic/runner.ts";
-import { dataEntry, dataTags, receiptTags } from "../../../../model/backups/backup-series.ts";
-import { holdTags } from "../../../../model/backups/holds.ts";
+import { dataEntry, dataTags } from "../../../../model/backups/backup-series.ts";
 import { orderTag } from "../../../../model/backups/snapshot-tags.ts";
-import { type BackupJob, forgetWaitMs, type StagedMember } from "./backup-job.ts";
+import {
+  callOptionsOf,
+  forgetWaitMs,
+  type StagedMember,
+  type Upload,
+  type UploadedMember,
+} from "./backup-job.ts";
+import { uploadCompletionMarker } from "./completion-marker.ts";
 import { measureCopy } from "./placeholders.ts";
-import { FullBackupNeeded, treeTimeoutMs } from "./scratch.ts";
-
-/** The context shared by all snapshots of a backup job. */
-export interface Upload {
-  readonly job: BackupJob;
-  readonly restic: Restic;
-  /** A random id that links a data snapshot to its completion marker. */
-  readonly pair: string;
-  readonly timeMs: number;
-  /** Includes at least the last backup of each member. */
-  readonly earlier: readonly Snapshot[];
-}
-
-interface UploadedMember extends StagedMember {
-  readonly snapshotId: string;
-  readonly fileBytes: number;
-  readonly diskBytes: number;
-}
+import { FullBackupNeeded } from "./scratch.ts";
 
 /**
  * Uploads the scratch copies, then a completion marker ("receipt") for each. Only marked snapshots count as backups.
@@ -79,33 +63,4 @@ async function uploadData(
     if (!mayBeCausedByParent) throw cause;
     throw new FullBackupNeeded(String(cause), { cause });
   }
-}
-
-async function uploadCompletionMarker(
-  { volume: { id }, command, folder, fileBytes, diskBytes }: UploadedMember,
-  { job, restic, pair, timeMs, earlier }: Upload,
-): Promise<string> {
-  const { dataId = "", stack = "", confirmedMs = 0 } = command();
-  const companions = job.members.flatMap(({ volume }) => (volume.id === id ? [] : volume.id));
-  const sizeBytes = await apparentSize(join(folder, dataEntry));
-  const ownSnapshots = earlier.filter(({ host }) => host === job.access.host);
-  const tags = [
-    ...receiptTags(id, pair, { sizeBytes, diskBytes, companions, hostname: hostname(), stack }),
-    orderTag(earlier, id, timeMs),
-    ...holdTags(ownSnapshots, { volumeId: id, timeMs, dataId, fileBytes }, confirmedMs),
-  ];
-  async function* content(): AsyncGenerator<Uint8Array> {
-    yield Buffer.from(`The backup of volume ${id} with the tag pair=${pair} is complete.\n`);
-  }
-  const request = { source: { file: "receipt", content }, tags, timeMs };
-  return (await restic.backup(job.access, request, callOptionsOf(job))).snapshotId;
-}
-
-function callOptionsOf({ signal, onProgress }: BackupJob): CallOptions {
-  return { signal, onLocked: () => onProgress("BACKUP_LOCKED") };
-}
-
-async function apparentSize(folder: string): Promise<number> {
-  const { stdout } = await runCommand("du", ["-sb", "--", folder], { timeoutMs: treeTimeoutMs });
-  return Number.parseInt(stdout, 10);
 }

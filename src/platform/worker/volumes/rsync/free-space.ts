@@ -4,7 +4,7 @@ import { type Clock, sleep } from "../../../../base/clock.ts";
 import { ClusterError } from "../../../../base/errors.ts";
 
 // Copying always leaves this much free for the node's other data, or 5% on a small disk.
-const reserveBytes = 256 * 1024 * 1024;
+const reserveBytesMax = 256 * 1024 * 1024;
 const reserveInodes = 10_000;
 const checkEveryMs = 50;
 
@@ -23,23 +23,25 @@ export async function watchFreeSpace(
   folder: string,
   clock: Clock,
   signal: AbortSignal,
+  reserveBytes?: number,
 ): Promise<never> {
   for (;;) {
     await sleep(clock, checkEveryMs, signal);
-    await checkFreeSpace(folder);
+    await checkFreeSpace(folder, reserveBytes);
   }
 }
 
 /** Throws RESOURCE_EXHAUSTED when the file system of a folder is nearly full. */
-export async function checkFreeSpace(folder: string): Promise<void> {
+export async function checkFreeSpace(folder: string, reserveBytes?: number): Promise<void> {
   const space = await statfs(folder);
   const { bavail, bsize, ffree, files } = space;
   const nearlyFull = (left: string) =>
     new ClusterError("RESOURCE_EXHAUSTED", `the disk is nearly full (${left} are left)`);
-  if (usableBytesOf(space) < 0) throw nearlyFull(`${Math.floor((bavail * bsize) / 1e6)} MB`);
+  if (bavail * bsize < (reserveBytes ?? reserveOf(space)))
+    throw nearlyFull(`${Math.floor((bavail * bsize) / 1e6)} MB`);
   if (ffree < Math.min(reserveInodes, files / 20)) throw nearlyFull(`${ffree} inodes`);
 }
 
 function reserveOf({ blocks, bsize }: StatsFs): number {
-  return Math.min(reserveBytes, Math.floor(blocks / 20) * bsize);
+  return Math.min(reserveBytesMax, Math.floor(blocks / 20) * bsize);
 }

@@ -31,6 +31,10 @@ export interface PassOptions {
   readonly isLive: boolean;
   /** Both numbers cover only the files that this pass copies or compares. */
   readonly onProgress?: (doneBytes: number, totalBytes: number) => void;
+  /** Runs after the listing, and may copy files by other means. Returns more arguments for the receiving rsync. */
+  readonly beforeRsync?: (() => Promise<readonly string[]>) | undefined;
+  /** The free space to leave on the disk of `to`, if less than the usual reserve. */
+  readonly reserveBytes?: number | undefined;
   readonly signal: AbortSignal;
   readonly clock: Clock;
 }
@@ -61,13 +65,14 @@ export async function runPass(options: PassOptions): Promise<void> {
   onProgress?.(0, totalBytes);
   const changesFolder = existsSync(join(workFolder, changesFile)) ? workFolder : undefined;
   const transport = transportOf(from.isRemote, changesFolder);
+  const moreArguments = (await options.beforeRsync?.()) ?? [];
   await runStep(options, {
     step: "rsync",
     changesFolder,
     // rsync's "remote shell" talks to the sender through fds 3 and 4. Its progress output goes to stderr.
     script: '/rsync "$@" 3<&0 4>&1 >&2',
     // Do not tune a live pass for the listed files, since others may change after the listing.
-    args: receiverArguments(transport, isLive ? undefined : compared),
+    args: [...moreArguments, ...receiverArguments(transport, isLive ? undefined : compared)],
     consumeLine: (line) => {
       const bytes = progressOf(line);
       if (bytes !== undefined) onProgress?.(Math.min(bytes, totalBytes), totalBytes);
@@ -105,9 +110,9 @@ async function runStep(
   options: PassOptions,
   { step, changesFolder, consumeLine, ...script }: Step,
 ): Promise<void> {
-  const { from, to, workFolder, isLive, clock } = options;
+  const { from, to, workFolder, isLive, clock, reserveBytes } = options;
   options.signal.throwIfAborted();
-  await checkFreeSpace(to);
+  await checkFreeSpace(to, reserveBytes);
   const stop = new AbortController();
   const signal = anySignal(options.signal, stop.signal);
   const messages = new RsyncErrors();
@@ -119,7 +124,7 @@ async function runStep(
   signal.addEventListener("abort", () => jail.kill());
   const lastActivity = { atMs: clock.monotonic() };
   const fail = (error: unknown) => stop.abort(error);
-  watchFreeSpace(to, clock, signal).catch(fail);
+  watchFreeSpace(to, clock, signal, reserveBytes).catch(fail);
   watchForStall(options, jail, lastActivity, signal).catch(fail);
   const write = (data: Buffer) => {
     lastActivity.atMs = clock.monotonic();
@@ -139,7 +144,7 @@ async function runStep(
     const failure = messages.failure(await jail.ended, toleratesRaces);
     // The sender must succeed too: it confirms that nothing has written to its folder.
     if (failure === undefined) await sent;
-    else await checkFreeSpace(to);
+    else await checkFreeSpace(to, reserveBytes);
     // Prefer the receiver's error: when it fails, the sender only sees a broken connection, but may fail first.
     if (options.signal.aborted || !messages.hasPermanentError) signal.throwIfAborted();
     if (failure !== undefined) throw failedPrecondition(failure);

@@ -1,0 +1,34 @@
+import { hostname } from "node:os";
+import { join } from "node:path";
+import { runCommand } from "../../../../base/command.ts";
+import { dataEntry, receiptTags } from "../../../../model/backups/backup-series.ts";
+import { holdTags } from "../../../../model/backups/holds.ts";
+import { orderTag } from "../../../../model/backups/snapshot-tags.ts";
+import { callOptionsOf, type Upload, type UploadedMember } from "./backup-job.ts";
+import { treeTimeoutMs } from "./scratch.ts";
+
+/** Uploads the snapshot that marks a member's data as complete, and returns its id. */
+export async function uploadCompletionMarker(
+  { volume: { id }, command, folder, fileBytes, diskBytes }: UploadedMember,
+  { job, restic, pair, timeMs, earlier }: Upload,
+): Promise<string> {
+  const { dataId = "", stack = "", confirmedMs = 0 } = command();
+  const companions = job.members.flatMap(({ volume }) => (volume.id === id ? [] : volume.id));
+  const sizeBytes = await apparentSize(join(folder, dataEntry));
+  const ownSnapshots = earlier.filter(({ host }) => host === job.access.host);
+  const tags = [
+    ...receiptTags(id, pair, { sizeBytes, diskBytes, companions, hostname: hostname(), stack }),
+    orderTag(earlier, id, timeMs),
+    ...holdTags(ownSnapshots, { volumeId: id, timeMs, dataId, fileBytes }, confirmedMs),
+  ];
+  async function* content(): AsyncGenerator<Uint8Array> {
+    yield Buffer.from(`The backup of volume ${id} with the tag pair=${pair} is complete.\n`);
+  }
+  const request = { source: { file: "receipt", content }, tags, timeMs };
+  return (await restic.backup(job.access, request, callOptionsOf(job))).snapshotId;
+}
+
+async function apparentSize(folder: string): Promise<number> {
+  const { stdout } = await runCommand("du", ["-sb", "--", folder], { timeoutMs: treeTimeoutMs });
+  return Number.parseInt(stdout, 10);
+}

@@ -1,0 +1,28 @@
+import { errorMessage } from "../../../../base/errors.ts";
+import type { Restic } from "../../../../base/restic/restic.ts";
+import type { SnapshotCache } from "../../../../base/restic/snapshot-cache.ts";
+import { expiredSnapshotIds } from "../../../../model/backups/expiry.ts";
+import { parseRetention } from "../../../../model/backups/retention.ts";
+import { type BackupJob, type BackupMember, forgetWaitMs } from "./backup-job.ts";
+
+/** Applies the retention policy after the backup `snapshotId`. Returns a warning, or "". */
+export async function expire(
+  { access, signal, onProgress }: BackupJob,
+  { command, snapshotId }: BackupMember & { readonly snapshotId: string },
+  { restic, snapshotCache }: { readonly restic: Restic; readonly snapshotCache: SnapshotCache },
+): Promise<string> {
+  const retention = parseRetention(command().keep);
+  if (retention === undefined) return "";
+  onProgress("BACKUP_EXPIRING");
+  try {
+    const snapshots = await snapshotCache.list(restic, access, { signal });
+    // Read the command again: the leader may have withdrawn the retention policy (`keep`) during the listing.
+    const { keep, confirmedMs = 0 } = command();
+    const rules = { host: access.host, snapshotId, retention, confirmedMs };
+    const ids = keep === "" ? [] : expiredSnapshotIds(snapshots, rules);
+    await restic.forget(access, ids, { signal, lockWaitMs: forgetWaitMs });
+    return "";
+  } catch (error) {
+    return `old backups are removed later: ${errorMessage(error)}`;
+  }
+}
