@@ -8,6 +8,9 @@ export interface SnapshotPair {
 
 export const receiptTag = "receipt";
 
+/** Marks a temporary snapshot that only serves as restic's parent for a running backup. It is never a backup itself. */
+export const stagingTag = "skep-staging";
+
 /** Pairs snapshots into complete backups. Each volume's backups are sorted oldest first. */
 export function pairsOf(snapshots: readonly Snapshot[]): SnapshotPair[] {
   const keyOf = (snapshot: Snapshot) => `${tagOf(snapshot, "pair")} ${tagOf(snapshot, "volume")}`;
