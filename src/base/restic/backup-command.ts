@@ -18,21 +18,32 @@ export interface BackupRequest {
    * Files with the same path, inode, size and mtime as in this snapshot are skipped. Without a parent, all are read.
    */
   readonly parentId?: string | undefined;
+  /** Compares files with the parent by path, size and mtime only. */
+  readonly ignoresInodes?: boolean;
+  /**
+   * A folder that programs are writing to. restic sees it in place of the first entry, which must be an empty folder.
+   * Files that cannot be read, such as those that vanish, are left out without an error.
+   */
+  readonly liveFolder?: string;
   readonly onProgress?: OnProgress;
 }
 
 /** The command line of `restic backup`. */
 export function backupCommand({ host }: ResticAccess, request: BackupRequest): Command {
-  const { source, tags, timeMs, parentId } = request;
+  const { source, tags, timeMs, parentId, ignoresInodes, liveFolder } = request;
   const args = [
     ...["backup", "--json", `--host=${host}`, ...tags.map((tag) => `--tag=${tag}`)],
     ...(timeMs === undefined ? [] : [`--time=${formatResticTime(timeMs)}`]),
     // restic's own choice of a parent goes by path and time, and might be the snapshot of another volume.
     ...(parentId === undefined ? ["--force"] : [`--parent=${parentId}`, "--ignore-ctime"]),
+    ...(ignoresInodes ? ["--ignore-inode"] : []),
   ];
-  return "folder" in source
-    ? { args: [...args, "--", ...source.entries], cwd: source.folder }
-    : { args: [...args, "--stdin", `--stdin-filename=${source.file}`], input: source.content };
+  if (!("folder" in source)) {
+    return { args: [...args, "--stdin", `--stdin-filename=${source.file}`], input: source.content };
+  }
+  const [target = ""] = source.entries;
+  const mount = liveFolder === undefined ? undefined : { source: liveFolder, target };
+  return { args: [...args, "--", ...source.entries], cwd: source.folder, mount };
 }
 
 /** "YYYY-MM-DD hh:mm:ss" in UTC, the time zone that restic is run with. */

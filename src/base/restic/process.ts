@@ -6,6 +6,7 @@ import { type Readable, Writable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { type Clock, sleep } from "../clock.ts";
 import type { Proxies } from "../http/choose-proxy.ts";
+import { bindWithoutSymlinks } from "../kernel/bind-without-symlinks.ts";
 import { preferOomKillLine } from "../kernel/oom-protection.ts";
 import { keyText, parseLocation, type ResticAccess } from "./access.ts";
 
@@ -13,6 +14,8 @@ import { keyText, parseLocation, type ResticAccess } from "./access.ts";
 export interface Command {
   readonly args: readonly string[];
   readonly cwd?: string | undefined;
+  /** Mounts a folder read-only for this process, without following its symlinks. `target` is relative to `cwd`. */
+  readonly mount?: { readonly source: string; readonly target: string } | undefined;
   readonly input?: (() => AsyncIterable<Uint8Array>) | undefined;
   /** Made available to restic at `newPasswordFile`. */
   readonly newPassword?: string;
@@ -53,7 +56,7 @@ const inheritedEnvPattern = /^(PATH|SSL_CERT_(FILE|DIR)|(https?|no)_proxy)$/i;
 
 // Secrets are passed over pipes (fd 3 and up) into a tmpfs that is private to this restic process and vanishes with it.
 const privateFiles = ["password", "new_password", "key", "known_hosts", "ca"] as const;
-/** The shell wrapper around restic. $0 is the lock name, and "$@" is restic's command line. */
+/** The shell wrapper around restic. $0 is the lock name, $1 and $2 are the mount, and the rest is the command line. */
 const script = [
   "set -e; umask 077",
   preferOomKillLine,
@@ -64,6 +67,8 @@ const script = [
   ),
   // restic often exits before relaying ssh's error, so this wrapper has ssh write directly to restic's stderr (fd 9).
   `echo 'exec ssh "$@" 2>&9' > /dev/shm/ssh`,
+  `if [ -n "$1" ]; then ${bindWithoutSymlinks('"$1"', '"$2"', "ro")}; fi`,
+  "shift 2",
   'exec "$@" 9>&2',
 ].join("\n");
 
@@ -94,7 +99,8 @@ export async function runRestic(
         "--propagation",
         "slave",
       ],
-      ...["sh", "-c", script, lockName, program, ...optionsOf(access), ...command.args],
+      ...["sh", "-c", script, lockName, command.mount?.source ?? "", command.mount?.target ?? ""],
+      ...[program, ...optionsOf(access), ...command.args],
     ],
     {
       cwd: command.cwd ?? "/",

@@ -114,7 +114,7 @@ export class Restic {
     const { snapshot_id: snapshotId, total_bytes_processed = 0, files_unmodified = 0 } = summary;
     if (snapshotId === undefined)
       throw resticError("unknown", access.location, "it made no snapshot");
-    if (code === 0)
+    if (code === 0 || request.liveFolder !== undefined)
       return { snapshotId, totalBytes: total_bytes_processed, unmodifiedFiles: files_unmodified };
     const error = resticError("incomplete", access.location, errors.split("\n")[0]);
     await this.forget(access, [snapshotId], { ...call, lockWaitMs: 60_000 }).catch((cause) => {
