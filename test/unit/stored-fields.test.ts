@@ -55,6 +55,7 @@ const rules: Record<string, Rule> = {
   "ProxyStatus.takesPassed": { ifLost: "no proxy passes requests to the node, as with 0.5.0" },
   "ReleaseInputs.earlier": { ifLost: "all services have the last deploy's inputs, as with 0.6.0" },
   "ReleaseInputs.builds": { ifLost: "a changed build secret needs --no-cache, as with 0.6.0" },
+  "VolumeTransfer.allowsMetadataLoss": { ifLost: "the restore may have to be requested again" },
   "ReleaseStep.staysStopped": { ifLost: "the release starts the service" },
   "ReleaseInputs.imports": { feature: "env-files" },
   "ReleaseInputs.nextImports": { feature: "env-files" },

@@ -3,7 +3,7 @@ import { PassThrough } from "node:stream";
 import { anySignal } from "../async/any-signal.ts";
 import { ClusterError } from "../errors.ts";
 import type { ResticAccess } from "./access.ts";
-import { type BackupRequest, backupCommand, type OnProgress } from "./backup-command.ts";
+import { type BackupRequest, backupCommand } from "./backup-command.ts";
 import { failedFor, resticError } from "./failure.ts";
 import { Maintenance } from "./maintenance.ts";
 import {
@@ -14,6 +14,7 @@ import {
   type Snapshot,
 } from "./output.ts";
 import { type Command, newPasswordFile } from "./process.ts";
+import { RestoreErrors, type RestoreRequest, restoreArguments } from "./restore-command.ts";
 import { type CallOptions, type ResticDeps, type ResticOptions, Runner } from "./runner.ts";
 
 export interface BackupResult {
@@ -22,14 +23,6 @@ export interface BackupResult {
   readonly totalBytes: number;
   /** The number of files whose content was taken from the parent. */
   readonly unmodifiedFiles: number;
-}
-
-export interface RestoreRequest {
-  readonly snapshotId: string;
-  /** The folder that gets the snapshot's entries. */
-  readonly target: string;
-  /** restic reports the progress of a restore from 0.16 on. */
-  readonly onProgress?: OnProgress;
 }
 
 /** A longer list of snapshots or a larger dumped file is refused. */
@@ -207,26 +200,29 @@ export class Restic {
   }
 
   /** Whether this restic can restore sparse files without filling their holes. */
-  async supportsSparseRestore(access: ResticAccess, { signal }: CallOptions): Promise<boolean> {
-    return !/^restic 0\.14\./.test(await this.#runner.runShort(access, ["version"], signal));
+  async supportsSparseRestore(access: ResticAccess, call: CallOptions): Promise<boolean> {
+    return (await this.#minorVersion(access, call)) >= 15;
   }
 
   /** Restores and verifies a snapshot. Sparse files stay sparse with restic 0.15 or later. Does not fsync. */
   async restore(access: ResticAccess, request: RestoreRequest, call: CallOptions): Promise<void> {
-    const sparse = (await this.supportsSparseRestore(access, call)) ? ["--sparse"] : [];
+    const args = restoreArguments(request, await this.#minorVersion(access, call));
     const onOutput = messageReader(({ bytes_restored = 0, total_bytes }) => {
       if (total_bytes !== undefined) request.onProgress?.(bytes_restored, total_bytes);
     });
-    const args = [
-      "restore",
-      "--json",
-      "--verify",
-      ...sparse,
-      `--target=${request.target}`,
-      "--",
-      request.snapshotId,
-    ];
-    await this.#read(access, () => ({ args, onOutput }), call);
+    let errors = new RestoreErrors();
+    const shouldStop = (line: string) => {
+      errors.add(line);
+      return false;
+    };
+    const command = (): Command => {
+      errors = new RestoreErrors();
+      return { args, onOutput, shouldStop };
+    };
+    await this.#read(access, command, call).catch((error: unknown) => {
+      if (!request.onXattrError || !errors.areAllAboutXattrs) throw error;
+      request.onXattrError(errors.first);
+    });
   }
 
   /** Removes snapshots. Takes an exclusive lock, so it waits for all running backups. */
@@ -251,6 +247,12 @@ export class Restic {
   /** Removes locks left by this instance's killed commands. Methods that take a lock do this automatically. */
   removeOwnLocks(access: ResticAccess, { signal }: CallOptions): Promise<void> {
     return this.#runner.removeOwnLocks(access, signal);
+  }
+
+  // 14 for restic 0.14. Any other form of version counts as the newest.
+  async #minorVersion(access: ResticAccess, { signal }: CallOptions): Promise<number> {
+    const text = await this.#runner.runShort(access, ["version"], signal);
+    return Number(/^restic 0\.(\d+)\./.exec(text)?.[1] ?? Infinity);
   }
 
   async #output(

@@ -38,6 +38,7 @@ export function addBackupCommands(volume: Command, open: OpenSession): void {
     )
     .argument("[volume]")
     .option("--all", "restore every volume whose node or data is gone")
+    .option("--allow-metadata-loss", "succeed even if ACLs, attributes or links cannot be restored")
     .option("--alone", "leave the other volumes that its task writes as they are")
     .option("--at <time|id>", atHelp)
     .option("--into <volume>", "restore into this volume instead, which may be a new one")

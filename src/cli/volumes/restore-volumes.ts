@@ -18,6 +18,7 @@ import { waitForTransfer, waitForUsers } from "./wait-for-transfer.ts";
 
 export interface RestoreOptions extends WaitFlags {
   readonly all?: boolean;
+  readonly allowMetadataLoss?: boolean;
   readonly alone?: boolean;
   readonly at?: string;
   readonly into?: string;
@@ -32,6 +33,7 @@ interface Restore {
     readonly at: string | undefined;
     readonly node: string | undefined;
     readonly alone: 1 | undefined;
+    readonly allowMetadataLoss: 1 | undefined;
     readonly volumes?: string;
   };
 }
@@ -55,7 +57,8 @@ export async function restoreVolumes(
   const at = options.at === undefined ? undefined : parseBackupChoice(options.at, session.now());
   if (options.node === "") throw invalid("--node", "", "a node's hostname or ID");
   const node = options.node && (await nodeRefOf(session, options.node));
-  const query = { at, node, alone: options.alone ? 1 : undefined } as const;
+  const allowMetadataLoss = options.allowMetadataLoss ? 1 : undefined;
+  const query = { at, node, alone: options.alone ? 1 : undefined, allowMetadataLoss } as const;
   if (name === undefined) await restoreAllLost(session, query, options);
   else await restoreSequentially(session, [{ name, query }], options, (step) => step());
 }

@@ -252,6 +252,7 @@ const rows = {
   },
   "agreed-time": { title: "checks of backups and clocks", since: "0.4.0" },
   discovery: { title: "finding managers at new addresses", since: "0.8.0" },
+  "verified-moves": { title: "verified moves of volumes", since: "0.8.0" },
   "clock-reset": { title: "resets of the swarm's clock", since: "0.8.0" },
   "project-files": {
     title: "files and folders of projects",

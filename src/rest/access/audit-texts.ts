@@ -13,7 +13,7 @@ const loggedParameters = [
   ..."call name names fromImage repo tag t platform container path port action signal force v".split(
     " ",
   ),
-  ..."rollback to stack node copy at empty alone stale all dryRun".split(" "),
+  ..."rollback to stack node copy at empty alone allowMetadataLoss stale all dryRun".split(" "),
   ..."rotateWorkerToken rotateManagerToken rotateManagerUnlockKey".split(" "),
 ];
 /** Parameters that may repeat. For all other parameters, routes read only the first value. */

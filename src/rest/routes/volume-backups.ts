@@ -134,6 +134,7 @@ async function buildRestoreRequest(request: RestRequest, context: RestContext, i
     companions: confirmed ? confirmedCompanions(confirmed, target, companions) : companions,
     ...(confirmed && { isConfirmed: true }),
     alone: isAlone,
+    ...(queryFlag(request.query, "allowMetadataLoss") && { allowsMetadataLoss: true }),
     node: node ?? "",
   };
   return { backup, message };

@@ -50,7 +50,8 @@ export function clusterVolumeJson(volume: VolumeInfo): ClusterVolumeJson {
 }
 
 export function transferStartedJson(response: TransferResponse): TransferStartedJson {
-  return { TransferID: response.transferId, Volumes: response.volumeIds };
+  const { transferId, volumeIds, warning } = response;
+  return { TransferID: transferId, Volumes: volumeIds, ...(warning && { Warning: warning }) };
 }
 
 export function removedCopiesJson({ copies }: RemovedCopiesResponse): RemovedCopiesJson {

@@ -77,8 +77,10 @@ export function requestRestore(
   const diskBytes = restored.reduce((sum, saved) => sum + saved.diskBytes, 0);
   const node = restoreTarget(tx, volume, diskBytes, requestedNode, request.isFromOther);
   const transferId = context.newId();
+  const { allowsMetadataLoss } = request;
+  const plan = { kind: "TRANSFER_RESTORE", node, allowsMetadataLoss } as const;
   for (const { ref, snapshotId } of restored) {
-    startTransfer(tx, ref, { kind: "TRANSFER_RESTORE", node, snapshotId }, context, transferId);
+    startTransfer(tx, ref, { ...plan, snapshotId }, context, transferId);
     if (request.stack) returnToOwner(tx, ref, request.stack);
   }
   return { transferId, volumeIds: restored.map(({ ref }) => ref) };

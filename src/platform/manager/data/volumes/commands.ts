@@ -105,6 +105,8 @@ function receiveCommand(view: StoreView, volume: Volume): ReceiveOrder | null {
     fromNodeId,
     fromAddress: inventoryOf(view.get("node", fromNodeId))?.address ?? "",
     snapshotId: transfer.snapshotId,
+    ...(transfer.kind === "TRANSFER_RESTORE" &&
+      !transfer.allowsMetadataLoss && { requiresMetadata: true }),
     images: containers.map(({ image, registryAuth }) => ({ reference: image, registryAuth })),
   };
 }

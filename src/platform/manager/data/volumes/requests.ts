@@ -11,6 +11,7 @@ import { withTransferCancelled } from "./advance-transfer.ts";
 import { consistencyGroupOf, isUnused } from "./consistency-group.ts";
 import { isUnusedByOwner } from "./foreign-users.ts";
 import { isHome } from "./list-volumes.ts";
+import { unverifiedMoveWarning } from "./older-versions/unverified-move.ts";
 import { ownerOf } from "./owner.ts";
 import { placementGroupOf } from "./placement-group.ts";
 import { moveBlocker, withMoveStarted } from "./plan-move.ts";
@@ -60,7 +61,11 @@ export function requestMove(
     (member) => member.transfer !== null,
   );
   for (const member of moving) putVolume(tx, member);
-  return { transferId: moving[0]?.transfer?.id ?? "", volumeIds: moving.map(({ id }) => id) };
+  return {
+    transferId: moving[0]?.transfer?.id ?? "",
+    volumeIds: moving.map(({ id }) => id),
+    ...unverifiedMoveWarning(tx, moving, node),
+  };
 }
 
 /**

@@ -27,6 +27,7 @@ export interface TransferPlan {
   readonly copyId?: string;
   /** For TRANSFER_RESTORE. */
   readonly snapshotId?: string;
+  readonly allowsMetadataLoss?: boolean | undefined;
 }
 
 /** The volume with a transfer that begins now. */
@@ -34,11 +35,13 @@ export function withTransfer(volume: Volume, plan: TransferPlan, context: Transf
   const { id, kind, node, isRequested, copyId = context.newId(), snapshotId = "" } = plan;
   const since = toTimestamp(context.nowMs);
   const stage = "STAGE_COPYING";
+  const transfer = { id, kind, stage, toNodeId: node.id, copyId, isRequested, since } as const;
+  const { allowsMetadataLoss } = plan;
   return {
     ...volume,
     // Clears the reason why the volume could not move.
     obstacle: "",
-    transfer: { id, kind, stage, toNodeId: node.id, copyId, isRequested, since, snapshotId },
+    transfer: { ...transfer, snapshotId, ...(allowsMetadataLoss && { allowsMetadataLoss }) },
   };
 }
 
