@@ -12,6 +12,8 @@ export interface ClusterVolumeJson {
   Size: number;
   /** The services that mount the volume, followed by other containers that do. */
   Users: string[];
+  /** The database services that write to the volume. Absent if there are none, or the leader is too old to say. */
+  Databases?: string[];
   /** If the volume holds a writable project file of a removed service, that service's name. */
   FileOfRemoved?: string;
   State: string;
@@ -54,7 +56,7 @@ export interface StaleCopyJson {
   ExpiresAt?: string;
 }
 
-/** The response of POST /swarm/volumes/{name}/move and /use. */
+/** The response of POST /swarm/volumes/{name}/move, /use and /copies/{copy}/restore/{target}. */
 export interface TransferStartedJson {
   /** "" if there was nothing to do. */
   TransferID: string;
@@ -65,7 +67,16 @@ export interface TransferStartedJson {
 
 /** The response of DELETE /swarm/volumes/{name} and POST /swarm/volumes/prune. */
 export interface RemovedCopiesJson {
-  Copies: { Volume: string; ID: string; Hostname: string; Size: number }[];
+  Copies: RemovedCopyJson[];
+  /** The copies that a prune has left alone, because they may have writes that the restored backup lacks. */
+  Skipped?: RemovedCopyJson[];
+}
+
+export interface RemovedCopyJson {
+  Volume: string;
+  ID: string;
+  Hostname: string;
+  Size: number;
 }
 
 /** The values of `State`. */

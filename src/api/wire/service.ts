@@ -268,6 +268,8 @@ export interface DatabaseJson {
   IsDatabase: boolean;
   Engine?: string;
   DataDirectory?: string;
+  /** The host paths with the database's data, which Skep does not back up. A path for each slot is that of the first. */
+  HostPaths?: string[];
 }
 
 export function databaseJson({

@@ -5,14 +5,18 @@ import { json } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import type { Command } from "commander";
 import { errnoCode, invalidArgument } from "../../base/errors.ts";
+import { invalid } from "../../project/values/values.ts";
 import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { fullVolumeNames } from "../project/short-names.ts";
 import type { OpenSession, Session } from "../session.ts";
+import { requiringCopySupport } from "../volumes/older-versions/unknown-routes.ts";
+import { parseCopy } from "../volumes/remove-volumes.ts";
 import { CopyProgress } from "./copy-progress.ts";
 import { packPath, sizeOfPath, unpackTo } from "./local-files.ts";
 import { prepareRelay, relayRun } from "./relay-run.ts";
 
 interface CopyFlags extends ProjectFlags {
+  readonly copy?: string;
   readonly node?: string;
   readonly quiet?: boolean;
 }
@@ -32,6 +36,7 @@ export function addVolumeCopy(volume: Command, open: OpenSession): void {
     .description("Copy files between this machine and a volume on any node, or between two volumes")
     .argument("<source>", "VOLUME:PATH, a local path, or - for a tar archive on standard input")
     .argument("<target>", "a local path, VOLUME:PATH, or - for a tar archive on standard output")
+    .option("--copy <id>", "read this stale copy of the source volume, on whichever node it is")
     .option("--node <node>", "which node's volume, if several nodes have a volume of that name")
     .option("-q, --quiet", "do not show progress");
   withProjectFlags(command, { hasFileLetter: false }).action(
@@ -58,11 +63,18 @@ async function copy(open: OpenSession, from: string, to: string, flags: CopyFlag
   const [sourceMatch, targetMatch] = [from, to].map(
     (text) => /^(\w[\w.@-]*):\/*(.*)$/s.exec(text) ?? undefined,
   );
+  const copyId = parseCopy(flags.copy);
+  if (copyId !== undefined && !sourceMatch)
+    throw invalid(
+      "--copy",
+      copyId,
+      "given with VOLUME:PATH as the source, because a stale copy is only read",
+    );
   const session = open();
   const progress = new CopyProgress(flags.quiet ?? false);
-  const statRemote = async ([, name = "", subpath]: string[]): Promise<Remote> => {
+  const statRemote = async ([, name = "", subpath]: string[], copy?: string): Promise<Remote> => {
     const [volume = name] = await fullVolumeNames(open, [name], flags);
-    const request = volumeRequester(session, volume, flags.node);
+    const request = volumeRequester(session, volume, { node: flags.node, copy });
     const inVolume = posix.resolve(`/${subpath}`);
     const stats = (await json(request("stat", inVolume))) as {
       IsFolder: boolean;
@@ -72,7 +84,7 @@ async function copy(open: OpenSession, from: string, to: string, flags: CopyFlag
     return { ...toEndpoint(`${volume}:/${subpath}`, stats?.IsFolder), inVolume, request };
   };
   const [source, target] = [
-    sourceMatch && (await statRemote(sourceMatch)),
+    sourceMatch && (await statRemote(sourceMatch, copyId)),
     targetMatch && (await statRemote(targetMatch)),
   ];
   if (source && target) await copyAcross(source, target, progress);
@@ -144,10 +156,15 @@ async function copyIn(from: string, target: Remote, progress: CopyProgress): Pro
 function volumeRequester(
   { client, interrupted }: Session,
   volume: string,
-  node: string | undefined,
+  { node, copy }: { readonly node: string | undefined; readonly copy: string | undefined },
 ): VolumeRequest {
   return async function* (action, path, input) {
-    const run = await prepareRelay(client.clusterVolumes.files(volume, { action, path, node }));
+    const volumes = client.clusterVolumes;
+    const run = await prepareRelay(
+      copy === undefined
+        ? volumes.files(volume, { action, path, node })
+        : requiringCopySupport(volumes.filesOfCopy(volume, copy, { action, path })),
+    );
     try {
       yield* relayRun(client, run, input, interrupted);
     } finally {

@@ -5,7 +5,8 @@ import { backUpVolume } from "./back-up-volume.ts";
 import { fetchPath } from "./fetch-path.ts";
 import { forgetBackups } from "./forget-backups.ts";
 import { type ListBackupsOptions, listBackups } from "./list-backups.ts";
-import { type RestoreOptions, restoreVolumes } from "./restore-volumes.ts";
+import type { RestoreOptions } from "./restore-steps.ts";
+import { restoreVolumes } from "./restore-volumes.ts";
 import { type VerifyOptions, verifyVolume } from "./verify-volume.ts";
 
 const atHelp = "a backup's ID, or the last one up to a time, a date or an age";
@@ -37,10 +38,11 @@ export function addBackupCommands(volume: Command, open: OpenSession): void {
       "Return a volume to a backup and restart its tasks; the present data stays as a stale copy",
     )
     .argument("[volume]")
-    .option("--all", "restore every volume whose node or data is gone")
+    .option("--all", "restore every volume whose node or data is gone, databases first")
     .option("--allow-metadata-loss", "succeed even if ACLs, attributes or links cannot be restored")
     .option("--alone", "leave the other volumes that its task writes as they are")
     .option("--at <time|id>", atHelp)
+    .option("--copy <id>", "with --into: take the data from this stale copy, not from a backup")
     .option("--into <volume>", "restore into this volume instead, which may be a new one")
     .option(
       "--node <node>",

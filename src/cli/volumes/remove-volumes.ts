@@ -1,4 +1,4 @@
-import { isTracked, type RemovedCopiesJson } from "../../api/wire/cluster-volume.ts";
+import { isTracked, type RemovedCopyJson } from "../../api/wire/cluster-volume.ts";
 import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { failedPrecondition } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
@@ -40,7 +40,13 @@ export async function pruneClusterVolumes(
   force: boolean,
 ): Promise<void> {
   const query = { all, dryRun: !force };
-  const { Copies } = await requiringVolumeSupport(session.client.clusterVolumes.prune(query));
+  const { Copies, Skipped = [] } = await requiringVolumeSupport(
+    session.client.clusterVolumes.prune(query),
+  );
+  for (const { Volume, ID, Hostname } of Skipped) {
+    const text = `the copy of volume ${Volume} on ${Hostname} is kept, because it may have writes that the restored backup lacks; delete it with "skep volume rm --cluster --copy ${shortId(ID)} ${Volume}"`;
+    session.warn(escapeControl(text));
+  }
   for (const copy of Copies) session.print(copyLine(copy));
   const total = formatBytes(Copies.reduce((sum, { Size }) => sum + Size, 0));
   if (!force && Copies.length > 0) {
@@ -90,6 +96,6 @@ export async function otherNodesHint(
   }
 }
 
-function copyLine({ Volume, ID, Hostname, Size }: RemovedCopiesJson["Copies"][number]): string {
+function copyLine({ Volume, ID, Hostname, Size }: RemovedCopyJson): string {
   return escapeControl(`${Volume}: copy ${shortId(ID)} on ${Hostname}, ${formatBytes(Size)}`);
 }

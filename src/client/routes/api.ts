@@ -236,6 +236,14 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
       Created,
       Strings<"action" | "path" | "node">
     >,
+    filesOfCopy: this.at("/swarm/volumes/{name}/copies/{copy}/files").post<
+      Created,
+      Strings<"action" | "path">
+    >,
+    restoreCopy: this.at("/swarm/volumes/{name}/copies/{copy}/restore/{target}").post<
+      volume.TransferStartedJson,
+      Strings<"node"> & Flags<"alone">
+    >,
   };
   readonly backups = {
     listAll: this.at("/swarm/backups").get<backup.VolumeBackupJson[], Flags<"all">>,

@@ -8,7 +8,7 @@ export function noopVolumeCommand(id: string, name: string): VolumeOrder {
 
 /** Whether the volume command requires no action from its node. */
 export function isNoopVolumeCommand(command: VolumeOrder): boolean {
-  const { home, receive, backup, eviction, setAsideCopyIds, discardCopyIds } = command;
+  const { home, receive, send, backup, eviction, setAsideCopyIds, discardCopyIds } = command;
   const copies = setAsideCopyIds.length + discardCopyIds.length;
-  return !home && !receive && !backup && !eviction && copies === 0;
+  return !home && !receive && !send && !backup && !eviction && copies === 0;
 }

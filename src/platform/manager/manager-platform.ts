@@ -134,6 +134,9 @@ export class ManagerPlatform implements ManagerAdditions {
     if (command.oneOff) requireFeature(this.#deps.store.view(), "one-off-tasks", "the command");
     if (command.forwardPort || command.volumeFiles)
       requireFeature(this.#deps.store.view(), "relays", "the command");
+    // An older leader would ignore the choice, and read the valid copy.
+    if (command.volumeFiles?.chosenCopy)
+      requireFeature(this.#deps.store.view(), "stale-copies", "the command");
     return await execInTask(command, this.#deps.leaderAddress(), this.#deps.channels);
   }
 

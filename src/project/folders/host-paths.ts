@@ -66,8 +66,8 @@ export function pathReport(
         isGlobal: fields.deploy?.mode?.startsWith("global") === true,
       })),
   );
+  const writer = uses.find(({ mount, isGlobal }) => mount.read_only !== true && !isGlobal);
   if (found.Nodes.length > 0) {
-    const writer = uses.find(({ mount, isGlobal }) => mount.read_only !== true && !isGlobal);
     const text = `a bind mount of ${path}, which is on ${nodesText(found)}`;
     if (writer && isNamedLikeSqlite(path))
       return {
@@ -87,6 +87,9 @@ export function pathReport(
       : "the task's node; the task then stays there, and its data does not follow a drain";
     return {
       text: `no node ${found.IsComplete ? "has" : "is known to have"} ${path}, so it is made on ${where}`,
+      ...(writer && {
+        warning: `what service ${writer.name} writes there is not backed up: use a volume for that`,
+      }),
     };
   }
   const text = `a bind mount of ${path}`;

@@ -90,7 +90,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         ...subpaths("/stacks/{name}", "releases releases/dry-run rollback rollback/dry-run cancel"),
         ...subpaths(
           "/swarm/volumes/{name}",
-          "move use backup restore restore/{target} verify fetch",
+          "move use backup restore restore/{target} copies/{copy}/restore/{target} verify fetch",
         ),
       ],
       DELETE: [
@@ -121,6 +121,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
       POST: [
         ...["/nodes/{id}/update", "/tasks/{id}/exec", "/commit"],
         ...["/tasks/{id}/debug", "/tasks/{id}/forward", "/swarm/volumes/{name}/files"],
+        "/swarm/volumes/{name}/copies/{copy}/files",
         ...["/build/prune", "/grpc", "/session"],
         ...subpaths("/swarm", "init join reconnect leave update unlock backup restore repository"),
         ...subpaths("/swarm", "addresses acme acme/retry site-ca/rotate"),

@@ -33,6 +33,12 @@ export const clusterVolumeRoutes: readonly Route[] = [
   { method: "DELETE", pattern: "/swarm/volumes/{name}", handler: remove, cluster: true },
   { method: "POST", pattern: "/swarm/volumes/{name}/move", handler: move, cluster: true },
   { method: "POST", pattern: "/swarm/volumes/{name}/use", handler: use, cluster: true },
+  {
+    method: "POST",
+    pattern: "/swarm/volumes/{name}/copies/{copy}/restore/{target}",
+    handler: clone,
+    cluster: true,
+  },
   { method: "GET", pattern: "/swarm/paths", handler: findPaths, cluster: true },
 ];
 
@@ -79,6 +85,17 @@ async function use(request: RestRequest, { backend }: RestContext): Promise<Repl
     node: requireNodeParam(request),
     copy: readCopyParam(request),
     empty: queryFlag(request.query, "empty"),
+    alone: queryFlag(request.query, "alone"),
+  });
+  return ok(transferStartedJson(await volumeCall(call)));
+}
+
+async function clone(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const call = backend.cluster.cloneCopy({
+    ref: param(request, "name"),
+    copy: param(request, "copy"),
+    into: param(request, "target"),
+    node: request.query.has("node") ? requireNodeParam(request) : "",
     alone: queryFlag(request.query, "alone"),
   });
   return ok(transferStartedJson(await volumeCall(call)));

@@ -20,6 +20,13 @@ export const relayRoutes: readonly Route[] = [
   { method: "POST", pattern: "/tasks/{id}/debug", handler: debug, cluster: true },
   { method: "POST", pattern: "/tasks/{id}/forward", handler: forward, cluster: true },
   { method: "POST", pattern: "/swarm/volumes/{name}/files", handler: files, cluster: true },
+  // The copy is part of the path, because an older daemon would ignore a parameter and read the valid copy.
+  {
+    method: "POST",
+    pattern: "/swarm/volumes/{name}/copies/{copy}/files",
+    handler: files,
+    cluster: true,
+  },
 ];
 
 async function debug(request: RestRequest, context: RestContext): Promise<Reply> {
@@ -66,6 +73,16 @@ async function files(request: RestRequest, context: RestContext): Promise<Reply>
     throw badRequest("action must be stat, read, write or unpack");
   if (!path.startsWith("/") || path.includes("\0") || path.length > pathLengthMax)
     throw badRequest(`path must begin with / and have at most ${pathLengthMax} characters`);
-  const volumeFiles = { volume: param(request, "name"), node: text("node"), action, path };
+  const chosenCopy = param(request, "copy");
+  if (chosenCopy && isWriteAction(action))
+    throw badRequest("action must be stat or read for a copy");
+  const volume = param(request, "name");
+  const volumeFiles = {
+    volume,
+    node: text("node"),
+    action,
+    path,
+    ...(chosenCopy && { chosenCopy }),
+  };
   return addRun(context, context.backend.node.prepareRelay({ volumeFiles }), isWriteAction(action));
 }

@@ -1,3 +1,4 @@
+import { because } from "../../api/syntax/reasons/kinds.ts";
 import type { IdJson } from "../../api/wire/common.ts";
 import {
   type FetchedJson,
@@ -7,6 +8,7 @@ import {
   type RestoreStartedJson,
   type VerifyStartedJson,
 } from "../../api/wire/volume-backup.ts";
+import { ClusterError, isClusterError } from "../../base/errors.ts";
 import type { SavedVolume } from "../../gen/skep/SavedVolume.ts";
 import {
   type BackupChoice,
@@ -15,6 +17,7 @@ import {
 } from "../../model/backups/backup-series.ts";
 import { chooseBackupSet } from "../../model/backups/backup-set.ts";
 import { counterpartOf } from "../../model/backups/counterpart.ts";
+import { toTimestamp } from "../../model/time.ts";
 import { Refusal } from "../access/refusal.ts";
 import { badRequest } from "../http/http-error.ts";
 import { queryFlag } from "../http/query.ts";
@@ -135,6 +138,7 @@ async function buildRestoreRequest(request: RestRequest, context: RestContext, i
     ...(confirmed && { isConfirmed: true }),
     alone: isAlone,
     ...(queryFlag(request.query, "allowMetadataLoss") && { allowsMetadataLoss: true }),
+    backupAt: toTimestamp(backup.timeMs),
     node: node ?? "",
   };
   return { backup, message };
@@ -192,11 +196,8 @@ async function findRequestedBackup(
   { backend }: RestContext,
 ): Promise<VolumeBackup> {
   const [ref, choice] = [volumeNameParam(request), choiceOf(request.query)];
-  return chooseBackup(
-    ref,
-    await backend.node.repository.volumeBackups(ref, request.signal),
-    choice,
-  );
+  const backups = await backend.node.repository.volumeBackups(ref, request.signal);
+  return withNoBackupReason(() => chooseBackup(ref, backups, choice));
 }
 
 async function findRequestedBackupSet(
@@ -220,7 +221,17 @@ async function findRequestedBackupSet(
     ...backup,
     companions: backup.companions.filter((id) => !forbiddenIds.has(id)),
   }));
-  return chooseBackupSet(ref, permitted, choice);
+  return withNoBackupReason(() => chooseBackupSet(ref, permitted, choice));
+}
+
+// Lets a client tell a missing backup from a missing node or repository.
+function withNoBackupReason<T>(choose: () => T): T {
+  try {
+    return choose();
+  } catch (cause) {
+    if (!isClusterError(cause, "NOT_FOUND")) throw cause;
+    throw new ClusterError("NOT_FOUND", cause.message, { cause, ...because("no-backup") });
+  }
 }
 
 function savedVolume(ref: string, { id, diskBytes }: VolumeBackup): SavedVolume {

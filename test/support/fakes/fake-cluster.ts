@@ -238,6 +238,7 @@ export class FakeCluster implements ClusterApi {
   readonly listVolumes: ClusterApi["listVolumes"] = async ({ ref }) =>
     ref ? noVolume({ ref }) : { volumes: [] };
   readonly moveVolume: ClusterApi["moveVolume"] = noVolume;
+  readonly cloneCopy: ClusterApi["cloneCopy"] = noVolume;
   readonly useVolume: ClusterApi["useVolume"] = noVolume;
   readonly backUpVolume: ClusterApi["backUpVolume"] = noVolume;
   readonly getBackupStatus: ClusterApi["getBackupStatus"] = noVolume;
@@ -246,7 +247,7 @@ export class FakeCluster implements ClusterApi {
   readonly restoreVolume: ClusterApi["restoreVolume"] = noVolume;
   readonly removeVolume: ClusterApi["removeVolume"] = noVolume;
   readonly findPaths: ClusterApi["findPaths"] = async () => ({ paths: [] });
-  readonly pruneVolumes: ClusterApi["pruneVolumes"] = async () => ({ copies: [] });
+  readonly pruneVolumes: ClusterApi["pruneVolumes"] = async () => ({ copies: [], skipped: [] });
 
   readonly createRelease: ClusterApi["createRelease"] = noReleases;
   readonly lendLogins: ClusterApi["lendLogins"] = noReleases;

@@ -72,6 +72,7 @@ export type ErrorReason =
   | "no-releases"
   | "no-address"
   | "no-volume"
+  | "no-backup"
   | "out-of-date"
   | "stack-changed"
   | "in-use"

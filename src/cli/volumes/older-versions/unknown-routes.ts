@@ -12,6 +12,11 @@ export function requiringRestoreSupport<T>(call: Promise<T>): Promise<T> {
   return requiringSupport(call, "this request", "restores");
 }
 
+/** Like `requiringVolumeSupport`, for the routes that read a stale copy. */
+export function requiringCopySupport<T>(call: Promise<T>): Promise<T> {
+  return requiringSupport(call, "how to read a stale copy", "stale-copies");
+}
+
 /** Awaits a request, and turns "unknown route" into an error that names the first version with `feature`. */
 export async function requiringSupport<T>(
   call: Promise<T>,

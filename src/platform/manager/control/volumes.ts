@@ -8,6 +8,7 @@ import type { Feature } from "../../../model/features/features.ts";
 import { servicesNeeding } from "../../../model/volumes/tracking.ts";
 import type { Transaction } from "../../../store/store-view.ts";
 import { backupStatus, requestBackup, requestRestore } from "../data/backups/backup-requests.ts";
+import { requestClone } from "../data/backups/request-clone.ts";
 import { requestVerify } from "../data/backups/verify/verification.ts";
 import { listVolumes } from "../data/volumes/list-volumes.ts";
 import { noSuchVolume, planPrune, planRemoval } from "../data/volumes/remove-volumes.ts";
@@ -20,6 +21,7 @@ type VolumeMethods = Pick<
   | "listVolumes"
   | "moveVolume"
   | "useVolume"
+  | "cloneCopy"
   | "removeVolume"
   | "pruneVolumes"
   | "findPaths"
@@ -48,8 +50,7 @@ export function volumeMethods(deps: PlatformControlDeps): VolumeMethods {
     });
   }
   function restore(tx: Transaction, request: RestoreVolumeRequest) {
-    const node = request.node === "" ? undefined : resolve(tx, "node", request.node);
-    return requestRestore(tx, request, node, context());
+    return requestRestore(tx, request, optionalNode(tx, request.node), context());
   }
   return {
     async listVolumes({ ref }) {
@@ -70,17 +71,21 @@ export function volumeMethods(deps: PlatformControlDeps): VolumeMethods {
       updateVolumes("volumes", request.ref, (tx) =>
         requestUse(tx, request, resolve(tx, "node", request.node), context()),
       ),
+    cloneCopy: (request) =>
+      updateVolumes("stale-copies", request.ref, (tx) =>
+        requestClone(tx, request, optionalNode(tx, request.node), context()),
+      ),
     removeVolume: ({ ref, copy }) =>
       updateVolumes("volumes", ref, (tx) => {
         const { volume, copies } = planRemoval(tx, ref, copy);
         putVolume(tx, volume);
-        return { copies: [...copies] };
+        return { copies: [...copies], skipped: [] };
       }),
     pruneVolumes: ({ all, dryRun }) =>
       updateVolumes("volumes", "prune", (tx) => {
-        const removals = planPrune(tx, all);
+        const { removals, skipped } = planPrune(tx, all);
         if (!dryRun) for (const { volume } of removals) putVolume(tx, volume);
-        return { copies: removals.flatMap(({ copies }) => copies) };
+        return { copies: removals.flatMap(({ copies }) => copies), skipped };
       }),
     async getBackupStatus({ ref }) {
       await readBarrier();
@@ -105,4 +110,8 @@ export function volumeMethods(deps: PlatformControlDeps): VolumeMethods {
       };
     },
   };
+}
+
+function optionalNode(tx: Transaction, ref: string) {
+  return ref === "" ? undefined : resolve(tx, "node", ref);
 }

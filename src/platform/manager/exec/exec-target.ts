@@ -4,9 +4,10 @@ import type { VolumeFilesRequest } from "../../../gen/skep/VolumeFilesRequest.ts
 import { resolve } from "../../../manager/common/resolve.ts";
 import { requireFeatureOnNodes } from "../../../model/features/availability.ts";
 import { checkCanExec, isWriteAction } from "../../../model/task-exec.ts";
-import { inventoryOf } from "../../../model/volumes/copies.ts";
+import { hostnameOf, inventoryOf, isDown } from "../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { listVolumes } from "../data/volumes/list-volumes.ts";
+import { chooseCopy, copiesOfRef } from "../data/volumes/remove-volumes.ts";
 
 /** Resolves which node runs a command, and the command to send to it. Throws if no node can run it. */
 export function resolveExecTarget(
@@ -14,7 +15,8 @@ export function resolveExecTarget(
   command: ExecCommand,
 ): { readonly nodeId: string; readonly command: ExecCommand } {
   if (command.volumeFiles) {
-    const volumeFiles = resolveVolumeCopy(view, command.volumeFiles);
+    const resolveCopy = command.volumeFiles.chosenCopy ? resolveChosenCopy : resolveVolumeCopy;
+    const volumeFiles = resolveCopy(view, command.volumeFiles);
     return { nodeId: volumeFiles.node, command: { ...command, volumeFiles } };
   }
   if (command.build) {
@@ -29,6 +31,18 @@ export function resolveExecTarget(
   if (command.debug)
     requireFeatureOnNodes([resolve(view, "node", task.nodeId)], "debug", `task ${task.id}`);
   return { nodeId: task.nodeId, command };
+}
+
+/** Like `resolveVolumeCopy`, for the copy that the user has named. The state of the volume does not matter. */
+function resolveChosenCopy(view: StoreView, request: VolumeFilesRequest): VolumeFilesRequest {
+  const { volume: ref, chosenCopy = "", action } = request;
+  const { node, copy } = chooseCopy(ref, copiesOfRef(view, ref).copies, chosenCopy);
+  const subject = `copy ${chosenCopy} of volume ${ref}`;
+  if (isWriteAction(action)) throw failedPrecondition(`${subject} can only be read`);
+  if (isDown(node))
+    throw failedPrecondition(`${subject} is on node ${hostnameOf(node)}, which is down`);
+  requireFeatureOnNodes([node], "stale-copies", subject);
+  return { ...request, volume: copy.name, node: node.id, copyId: copy.id };
 }
 
 /** Completes a request for a volume's files with the node that has the volume, and the id of its copy there. */

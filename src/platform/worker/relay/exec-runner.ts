@@ -115,8 +115,8 @@ export class ExecRunner implements WorkerPart {
       return pipedSession((pipes) => this.#deps.serveBuild(build, pipes));
     }
     if (volumeFiles) {
-      const { volume, action } = volumeFiles;
-      log.info({ volume, action }, "a manager accesses the files of a volume");
+      const { volume, copyId, action } = volumeFiles;
+      log.info({ volume, copyId, action }, "a manager accesses the files of a volume");
       return pipedSession((pipes) =>
         serveVolumeFiles(volumes, containerIdOf(execId), volumeFiles, pipes),
       );

@@ -17,14 +17,18 @@ import type { Pipes } from "./piped-session.ts";
 export async function serveVolumeFiles(
   volumes: Pick<Volumes, "copies" | "prepare" | "release">,
   id: string,
-  { volume: name, copyId, action, path }: VolumeFilesRequest,
+  { volume: name, copyId, chosenCopy, action, path }: VolumeFilesRequest,
   { input, output, signal }: Pipes,
 ): Promise<void> {
   const { copies } = volumes;
   if (isWriteAction(action)) copies.disk.throwIfUnhealthy();
   // Under the volume's lock, check that it still has the data that the caller means, and keep that from being removed.
   const [copy, release] = await copies.change(name, async () => {
-    const found = copies.activeCopy(name);
+    // Only the active copy is ever written.
+    const found =
+      chosenCopy && !isWriteAction(action)
+        ? copies.named(name).find(({ id, state }) => id === copyId && state !== "COPY_INCOMING")
+        : copies.activeCopy(name);
     if (found?.id !== copyId) {
       const message = `volume ${name} has just been moved or replaced; run the command again`;
       throw new ClusterError("ABORTED", message);

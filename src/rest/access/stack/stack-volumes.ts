@@ -22,6 +22,15 @@ export function stackVolumes(cluster: ClusterApi, deployer: Deployer): Partial<C
     },
     useVolume: async (request) =>
       cluster.useVolume({ ...request, ref: await authorizeVolume(cluster, deployer, request.ref) }),
+    async cloneCopy(request) {
+      const { ref = "", into = "" } = request;
+      const names = await readStackNames(cluster, deployer);
+      deployer.require([
+        ...rightsForVolumeId("read the copies of", ref, "", names),
+        ...rightsForVolumeId("change", into, "", names),
+      ]);
+      return cluster.cloneCopy(request);
+    },
     backUpVolume: async ({ ref }) =>
       cluster.backUpVolume({ ref: await authorizeVolume(cluster, deployer, ref) }),
     getBackupStatus: async ({ ref }) =>

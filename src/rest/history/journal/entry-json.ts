@@ -85,6 +85,7 @@ function textOf({ fact, stack, services: [service] = [], node, volume }: Entry):
       const done = {
         TRANSFER_MOVE: `moved from ${fact.from} to ${node}`,
         TRANSFER_RESTORE: `restored on ${node} from backup ${fact.backup.slice(0, 8)}`,
+        TRANSFER_CLONE: `restored on ${node} from a stale copy of another volume`,
         TRANSFER_USE: `switched to a copy on ${node}`,
         TRANSFER_EMPTY: `replaced by an empty one on ${node}`,
       }[fact.kind];

@@ -107,6 +107,11 @@ export const journalActions: Readonly<Record<string, JournalAction>> = {
   "POST /swarm/volumes/{name}/backup": volume("A backup of volume % was started"),
   "POST /swarm/volumes/{name}/fetch": volume("Files were fetched from a backup of volume %"),
   "POST /swarm/volumes/{name}/files": volume("Files of volume % were accessed"),
+  "POST /swarm/volumes/{name}/copies/{copy}/files": volume("Files of a copy of volume % were read"),
+  "POST /swarm/volumes/{name}/copies/{copy}/restore/{target}": volume(
+    "A restore into volume % was started, from a stale copy of another",
+    { kind: "restore", parameters: ["name", "copy", "node"] },
+  ),
   "DELETE /swarm/volumes/{name}": volume("Data of volume % was removed"),
   "DELETE /swarm/volumes/{name}/backups": volume("The backups of volume % were deleted"),
   "POST /swarm/volumes/prune": { text: "Unused copies of volumes were removed" },

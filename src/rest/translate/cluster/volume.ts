@@ -1,6 +1,7 @@
 import type {
   ClusterVolumeJson,
   RemovedCopiesJson,
+  RemovedCopyJson,
   StaleCopyJson,
   TransferJson,
   TransferStartedJson,
@@ -8,6 +9,7 @@ import type {
 import { defined } from "../../../base/defined.ts";
 import type { OtherCopy } from "../../../gen/skep/OtherCopy.ts";
 import type { RemovedCopiesResponse } from "../../../gen/skep/RemovedCopiesResponse.ts";
+import type { RemovedCopy } from "../../../gen/skep/RemovedCopy.ts";
 import type { TransferInfo } from "../../../gen/skep/TransferInfo.ts";
 import type { TransferResponse } from "../../../gen/skep/TransferResponse.ts";
 import type { VolumeInfo } from "../../../gen/skep/VolumeInfo.ts";
@@ -16,6 +18,7 @@ import { timestampJson } from "../fields/time.ts";
 const kinds = {
   TRANSFER_MOVE: "move",
   TRANSFER_RESTORE: "restore",
+  TRANSFER_CLONE: "restore",
   TRANSFER_USE: "use",
   TRANSFER_EMPTY: "empty",
 } as const;
@@ -35,6 +38,7 @@ export function clusterVolumeJson(volume: VolumeInfo): ClusterVolumeJson {
     Note: volume.note,
     StaleCopies: volume.otherCopies.map(staleCopyJson),
     ...defined({
+      Databases: volume.databases.length > 0 ? volume.databases : undefined,
       FileOfRemoved: volume.fileOfRemoved,
       Transfer: transfer ? transferJson(transfer) : undefined,
       Failure: failure
@@ -54,15 +58,15 @@ export function transferStartedJson(response: TransferResponse): TransferStarted
   return { TransferID: transferId, Volumes: volumeIds, ...(warning && { Warning: warning }) };
 }
 
-export function removedCopiesJson({ copies }: RemovedCopiesResponse): RemovedCopiesJson {
+export function removedCopiesJson({ copies, skipped }: RemovedCopiesResponse): RemovedCopiesJson {
   return {
-    Copies: copies.map(({ volume, copyId, hostname, sizeBytes }) => ({
-      Volume: volume,
-      ID: copyId,
-      Hostname: hostname,
-      Size: sizeBytes,
-    })),
+    Copies: copies.map(removedCopyJson),
+    ...(skipped.length > 0 && { Skipped: skipped.map(removedCopyJson) }),
   };
+}
+
+function removedCopyJson({ volume, copyId, hostname, sizeBytes }: RemovedCopy): RemovedCopyJson {
+  return { Volume: volume, ID: copyId, Hostname: hostname, Size: sizeBytes };
 }
 
 function transferJson(transfer: TransferInfo): TransferJson {

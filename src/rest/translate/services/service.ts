@@ -11,6 +11,8 @@ import type { ServiceCounts } from "../../../gen/skep/ServiceCounts.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { ServiceStanding } from "../../../gen/skep/ServiceStanding.ts";
 import { databaseOf } from "../../../model/database.ts";
+import { taskStorageSpecOf } from "../../../model/handover/storages.ts";
+import { databaseHostPathsOf } from "../../../model/host-paths/database-storage.ts";
 import { shownUpdateState, updateReasonOf } from "../../../model/reasons.ts";
 import { specAfterRollback } from "../../../model/specs/revisions.ts";
 import { awaitsFallback } from "../../../model/specs/spec-history.ts";
@@ -52,7 +54,7 @@ export function serviceJson(service: Service, options: ServiceJsonOptions = {}):
       Rebalancing: service.rebalancing ? true : undefined,
       Stopped: service.stopped ? true : undefined,
       Autoscale: autoscaleJson(service),
-      Database: databaseJson(databaseOf(service.spec)),
+      Database: { ...databaseJson(databaseOf(service.spec)), ...databasePathsJson(service) },
       ServiceStatus: counts && {
         RunningTasks: counts.runningTasks,
         DesiredTasks: counts.desiredTasks,
@@ -117,4 +119,9 @@ function updateStatusJson(service: Service): UpdateStatusJson | undefined {
     AwaitsFallback: awaitsFallback(service) ? true : undefined,
     Reason: reason && { Kind: reason.kind, TaskID: reason.taskId, Detail: reason.detail },
   });
+}
+
+function databasePathsJson({ spec }: Service): { HostPaths?: string[] } {
+  const paths = databaseHostPathsOf({ ...taskStorageSpecOf(spec), slot: 1 });
+  return paths.length > 0 ? { HostPaths: paths } : {};
 }

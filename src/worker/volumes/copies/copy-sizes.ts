@@ -204,8 +204,8 @@ export class CopySizes {
   }
 }
 
-// Ignores the exit code: `du` exits with 1 if a file vanishes during the scan, but still prints the total.
-async function runDu(path: string, ...flags: string[]): Promise<string> {
+/** Runs `du` on a folder. Ignores the exit code, which is 1 if a file vanishes during the scan. */
+export async function runDu(path: string, ...flags: string[]): Promise<string> {
   const args = ["-skx", ...flags, "--", `${path}/.`];
   return (await tryCommand(existsSync(gnuDu) ? gnuDu : "du", args, { timeoutMs: measureTimeoutMs }))
     .stdout;

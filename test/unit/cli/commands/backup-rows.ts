@@ -52,6 +52,10 @@ export const backupRows = {
     rows: {
       "--at": seenByLeader,
       "--node": seenByLeader,
+      "--copy": [
+        bad("--copy", "a/b", "the ID of a copy"),
+        bad("--copy", "abc", "given together with --into"),
+      ],
       "--into": [bad("--into", "../x", "the name of a volume, and no --all")],
     },
   },

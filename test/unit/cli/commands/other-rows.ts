@@ -364,7 +364,16 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     rest: ["shop"],
     rows: { "--wait-timeout": [bad("--wait-timeout", "soon", duration)] },
   },
-  "volume cp": { rest: ["a", "v:/"], rows: { "--node": { none: "the leader looks nodes up" } } },
+  "volume cp": {
+    rest: ["a", "v:/"],
+    rows: {
+      "--copy": [
+        bad("--copy", "a/b", "the ID of a copy"),
+        bad("--copy", "abc", "given with VOLUME:PATH as the source"),
+      ],
+      "--node": { none: "the leader looks nodes up" },
+    },
+  },
   "stack logs": { rest: ["shop"], rows: logChoice },
   rollback: {
     rest: ["shop"],

@@ -1,14 +1,17 @@
 import { stackLabel } from "../../../../api/syntax/stack-label.ts";
+import { defined } from "../../../../base/defined.ts";
 import { failedPrecondition, invalidArgument } from "../../../../base/errors.ts";
 import type { GetBackupStatusResponse } from "../../../../gen/skep/GetBackupStatusResponse.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { RestoreVolumeRequest } from "../../../../gen/skep/RestoreVolumeRequest.ts";
 import type { SavedVolume } from "../../../../gen/skep/SavedVolume.ts";
+import type { Timestamp } from "../../../../gen/skep/Timestamp.ts";
 import type { TransferResponse } from "../../../../gen/skep/TransferResponse.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { isExcludedFromBackups } from "../../../../model/backups/backup-labels.ts";
 import { toTimestamp } from "../../../../model/time.ts";
 import { hostnameOf } from "../../../../model/volumes/copies.ts";
+import { usableHomeCopyOf } from "../../../../model/volumes/home-state.ts";
 import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
@@ -16,16 +19,18 @@ import { noRepositoryText } from "../repository/no-repository.ts";
 import { consistencyGroupOf, isUnused } from "../volumes/consistency-group.ts";
 import { listVolumes } from "../volumes/list-volumes.ts";
 import { noSuchVolume } from "../volumes/remove-volumes.ts";
-import { checkNoTransfer, startTransfer, type TransferContext } from "../volumes/start-transfer.ts";
+import {
+  checkNoTransfer,
+  startTransfer,
+  type TransferContext,
+  volumeIdForm,
+} from "../volumes/start-transfer.ts";
 import { backupBlocker } from "./backup-blocker.ts";
 import { backupDueMsOf, backupReportOf, noBackups } from "./plan-backup.ts";
 import { restoreTarget } from "./restore-target.ts";
 
 // User requests for backups and restores. Each throws NOT_FOUND, INVALID_ARGUMENT or FAILED_PRECONDITION before it
 // changes anything.
-
-/** NAME or NAME@SERVICE. */
-const volumeIdForm = /^[a-zA-Z0-9][\w.-]{0,254}(@[a-zA-Z0-9][\w.-]{0,254})?$/;
 
 /**
  * Queues a backup and returns its id. A running backup does not satisfy the request, as it may predate recent writes.
@@ -74,16 +79,40 @@ export function requestRestore(
     tx.get("volume", request.ref) ?? completeObject("volume", { id: request.ref, name });
   checkNoTransfer(tx, volume);
   const restored = [request, ...companionsToRestore(tx, volume, request)];
-  const diskBytes = restored.reduce((sum, saved) => sum + saved.diskBytes, 0);
-  const node = restoreTarget(tx, volume, diskBytes, requestedNode, request.isFromOther);
+  const kind = "TRANSFER_RESTORE";
+  const totalBytes = restored.reduce((sum, saved) => sum + saved.diskBytes, 0);
+  const data = { kind, diskBytes: totalBytes, isOtherVolumesBackup: request.isFromOther } as const;
+  const node = restoreTarget(tx, volume, data, requestedNode);
   const transferId = context.newId();
   const { allowsMetadataLoss } = request;
-  const plan = { kind: "TRANSFER_RESTORE", node, allowsMetadataLoss } as const;
-  for (const { ref, snapshotId } of restored) {
-    startTransfer(tx, ref, { ...plan, snapshotId }, context, transferId);
+  for (const { ref, snapshotId, diskBytes } of restored) {
+    const backupAt = failoverBackupTime(tx, { ...request, ref, snapshotId });
+    const plan = {
+      kind,
+      node,
+      snapshotId,
+      diskBytes,
+      ...defined({ backupAt, allowsMetadataLoss }),
+    } as const;
+    startTransfer(tx, ref, plan, context, transferId);
     if (request.stack) returnToOwner(tx, ref, request.stack);
   }
   return { transferId, volumeIds: restored.map(({ ref }) => ref) };
+}
+
+// The time of the backup, if it replaces a copy that cannot be used now. Whoever replaces a usable copy means to drop its
+// newer writes.
+function failoverBackupTime(
+  view: StoreView,
+  { ref, snapshotId, backupAt, isFromOther }: Omit<RestoreVolumeRequest, "node">,
+): Timestamp | undefined {
+  const volume = view.get("volume", ref);
+  if (volume === undefined || isFromOther || usableHomeCopyOf(view, volume)) return undefined;
+  // The repository has the time only in seconds, so the record of the last backup is preferred.
+  const last = volume.backups?.result;
+  return (
+    (last?.snapshotId && snapshotId.startsWith(last.snapshotId) ? last.at : backupAt) ?? undefined
+  );
 }
 
 // When a removed volume is restored, reassigns it to the stack that owned it.

@@ -7,6 +7,7 @@ import { features, hasFeature } from "../../../../model/features/features.ts";
 import { constraintsAllow } from "../../../../model/volumes/allowed-nodes.ts";
 import { hostnameOf, inventoryOf, isDown } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { transferReportOf } from "../volumes/advance-transfer.ts";
 import { linkedVolumesOf } from "../volumes/linked-volumes.ts";
 import { placementGroupOf, usersToMoveAll } from "../volumes/placement-group.ts";
 import { replacementBlocker } from "../volumes/start-transfer.ts";
@@ -20,6 +21,13 @@ import type { ActiveVolumeUser } from "../volumes/volume-tasks.ts";
 /** The maximum number of nodes whose reasons an error lists. */
 const reasonsMax = 5;
 
+/** The data that a node must take: a backup, or a stale copy. */
+export interface RestoredData {
+  readonly kind: "TRANSFER_RESTORE" | "TRANSFER_CLONE";
+  readonly diskBytes: number;
+  readonly isOtherVolumesBackup?: boolean | undefined;
+}
+
 /**
  * Chooses the node for a restore. In order of preference: `requestedNode`, the volume's home node if it is up, the node
  * of other volumes that its tasks mount, or the best node that fits. Throws FAILED_PRECONDITION.
@@ -27,9 +35,8 @@ const reasonsMax = 5;
 export function restoreTarget(
   view: StoreView,
   volume: Volume,
-  diskBytes: number,
+  { kind, diskBytes, isOtherVolumesBackup }: RestoredData,
   requestedNode: Node | undefined,
-  isOtherVolumesBackup = false,
 ): Node {
   // Volumes that must be on the same node will follow `volume`, so their services' constraints apply too.
   const users = usersToMoveAll(view, placementGroupOf(view, volume)).map((user) =>
@@ -39,12 +46,12 @@ export function restoreTarget(
   const nodes = fixedNode ? [fixedNode] : byUnmetConstraints(bestFirst(view), users);
   const reasons: string[] = [];
   for (const node of nodes) {
-    const free = inventoryOf(node)?.freeBytes ?? 0;
+    const free = unreservedBytesOf(view, node);
     const reason =
-      replacementBlocker(view, volume, "TRANSFER_RESTORE", node) ||
+      replacementBlocker(view, volume, kind, node) ||
       (isOtherVolumesBackup ? versionBlocker(node) : "") ||
       (free < diskBytes
-        ? `node ${hostnameOf(node)} has ${formatBytes(free)} free, but the backup needs ${formatBytes(diskBytes)}`
+        ? `node ${hostnameOf(node)} has ${formatBytes(free)} free, but the ${kind === "TRANSFER_CLONE" ? "copy" : "backup"} needs ${formatBytes(diskBytes)}`
         : "");
     if (reason === "") return node;
     reasons.push(reason);
@@ -70,6 +77,18 @@ function nodeOfGroup(
     );
 }
 
+// The node's free space, without what the restores that have begun will still write there.
+function unreservedBytesOf(view: StoreView, node: Node): number {
+  let bytes = inventoryOf(node)?.freeBytes ?? 0;
+  for (const volume of view.all("volume")) {
+    if (volume.transfer?.toNodeId !== node.id) continue;
+    const report = transferReportOf(volume, node);
+    if (report?.isDone) continue;
+    bytes -= Math.max(0, (volume.transfer.diskBytes ?? 0) - (report?.copiedBytes ?? 0));
+  }
+  return Math.max(0, bytes);
+}
+
 function versionBlocker(node: Node): string {
   return hasFeature(node.description, "restores")
     ? ""
@@ -86,7 +105,7 @@ function bestFirst(view: StoreView): Node[] {
   const liveNodes = [...view.all("volume")].flatMap((volume) => liveNodeOf(view, volume) ?? []);
   const homes = groupBy(liveNodes, ({ id }) => id);
   const count = ({ id }: Node) => homes.get(id)?.length ?? 0;
-  const free = (node: Node) => inventoryOf(node)?.freeBytes ?? 0;
+  const free = (node: Node) => unreservedBytesOf(view, node);
   return [...view.all("node")]
     .filter((node) => !isDown(node))
     .sort((a, b) => count(a) - count(b) || free(b) - free(a) || (a.id < b.id ? -1 : 1));

@@ -1,4 +1,5 @@
 import type { Node } from "../../../../gen/skep/Node.ts";
+import type { ReplacedCopy } from "../../../../gen/skep/ReplacedCopy.ts";
 import type { TransferReport } from "../../../../gen/skep/TransferReport.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import type { VolumeTransfer } from "../../../../gen/skep/VolumeTransfer.ts";
@@ -8,7 +9,9 @@ import { timestampMs, toTimestamp } from "../../../../model/time.ts";
 import { copiesOn, hostnameOf, inventoryOf, isDown } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { capabilityBlocker, placementBlocker, sourceBlocker, targetBlocker } from "./blockers.ts";
+import { cloneSourceBlocker } from "./clone-source.ts";
 import { evictableTasksOn, foreignTasksOn } from "./foreign-users.ts";
+import { mayHaveNewerWrites } from "./newer-writes.ts";
 import { placementGroupOf } from "./placement-group.ts";
 import { type GroupPlan, isOwnersMove, mustMove, usersToPlace } from "./plan-move.ts";
 import { tasksAtHome } from "./volume-tasks.ts";
@@ -128,6 +131,11 @@ function failureOf(
   ) {
     return `node ${host} no longer has that copy`;
   }
+  const cloneFailure =
+    transfer?.source &&
+    transfer.stage === "STAGE_COPYING" &&
+    cloneSourceBlocker(view, transfer.source);
+  if (cloneFailure) return cloneFailure;
   const isMove = transfer?.kind === "TRANSFER_MOVE";
   const sourceFailure = volumes
     .map((volume) => (isMove ? sourceBlocker(view, volume) : ""))
@@ -152,20 +160,24 @@ function isStageDone(volume: Volume, node: Node): boolean {
 function withHomeSwitched(volume: Volume, node: Node, nowMs: number): Volume {
   const { transfer, home } = volume;
   if (transfer === null) return volume;
-  const { copyId, kind } = transfer;
+  const { copyId, kind, backupAt } = transfer;
   const at = toTimestamp(nowMs);
   // A move preserves the identity of the data. Every other kind of transfer replaces the data.
   const dataId = kind === "TRANSFER_MOVE" && home ? (home.dataId ?? home.copyId) : transfer.id;
-  const old = home?.copyId
-    ? [{ copyId: home.copyId, nodeId: home.nodeId, at, expires: kind === "TRANSFER_MOVE" }]
-    : [];
+  const details = { at, expires: kind === "TRANSFER_MOVE", ...(backupAt && { backupAt }) };
+  const old = home?.copyId ? [{ copyId: home.copyId, nodeId: home.nodeId, ...details }] : [];
   return {
     ...volume,
     home: { nodeId: node.id, copyId, hostname: hostnameOf(node), isNew: true, dataId },
     transfer: null,
     failure: null,
-    replaced: [...volume.replaced, ...old]
-      .filter((copy) => copy.copyId !== copyId)
-      .slice(-replacedMax),
+    replaced: limitReplaced([...volume.replaced, ...old].filter((copy) => copy.copyId !== copyId)),
   };
+}
+
+// Drops the oldest record that does not protect newer writes.
+function limitReplaced(copies: ReplacedCopy[]): ReplacedCopy[] {
+  if (copies.length <= replacedMax) return copies;
+  const dropped = copies.slice(0, -1).find((copy) => !mayHaveNewerWrites(copy)) ?? copies[0];
+  return copies.filter((copy) => copy !== dropped);
 }

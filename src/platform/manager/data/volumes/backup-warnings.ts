@@ -1,7 +1,15 @@
 import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import { backupLabels, policyLabel } from "../../../../api/syntax/volume-labels.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
-import { hasBackupSchedule } from "../../../../model/backups/backup-labels.ts";
+import {
+  hasBackupSchedule,
+  isExcludedFromBackups,
+} from "../../../../model/backups/backup-labels.ts";
+import {
+  databaseHostPathsOf,
+  databaseMountsOf,
+} from "../../../../model/host-paths/database-storage.ts";
+import { nameOf } from "../../../../model/object-name.ts";
 import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
 import {
   namedVolumesOf,
@@ -36,6 +44,32 @@ export function ineffectiveScheduleWarnings(view: StoreView, service: PlannedSer
       ? []
       : `${prefix} is not backed up: only named local volumes whose tasks share one node, or with a name for each slot, are; change that, or set the label to "off"`,
   );
+}
+
+/** In a swarm that makes backups, warns about a database whose data gets none, unless a label turns them off. */
+export function databaseBackupWarnings(view: StoreView, service: PlannedService): string[] {
+  if (!view.cluster()?.repository) return [];
+  const task = taskOfSlot(service, 1);
+  const prefix = `database ${nameOf(service)} has no backup: its data is in`;
+  const onHost = databaseHostPathsOf(task).map(
+    (path) => `${prefix} the host path ${path}; only volumes are backed up`,
+  );
+  const written = trackedVolumesOf(view, service, task)
+    .filter(({ isWritable }) => isWritable)
+    .map(({ name, labels }) => ({
+      name,
+      labels: { ...ownLabelsOf(view, name), ...volumeFor(view, service, name).labels, ...labels },
+    }));
+  // A backup includes all volumes that the task writes.
+  if (written.some(({ labels }) => hasBackupSchedule(labels))) return onHost;
+  const dataNames = databaseMountsOf(task).map((mount) => volumeOfMount(task, mount)?.name);
+  const unscheduled = written
+    .filter(({ name, labels }) => dataNames.includes(name) && !isExcludedFromBackups(labels))
+    .map(
+      ({ name }) =>
+        `${prefix} volume ${name}, which has no schedule; give it the label ${backupLabels.schedule}=@daily, or "off" to accept that`,
+    );
+  return [...onHost, ...unscheduled];
 }
 
 function schedulesOf(

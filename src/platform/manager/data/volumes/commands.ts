@@ -14,6 +14,7 @@ import type { StoreEvent } from "../../../../store/objects.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { backupCommandFor } from "./backup-command.ts";
 import { evictableTasksOn } from "./foreign-users.ts";
+import { isReadingBackup, isRestoreQueued } from "./restore-queue.ts";
 
 /** The volume command for a node; undefined if it has nothing to do, or its version does not support commands. */
 export function volumeCommandFor(
@@ -41,7 +42,7 @@ export function volumeCommandFor(
         }
       : null,
     receive: volume.transfer?.toNodeId === nodeId ? receiveCommand(view, volume) : null,
-    send: isHome ? sendCommand(volume) : null,
+    send: sendCommand(volume, nodeId),
     setAsideCopyIds: volume.replaced
       .map(({ copyId }) => copyId)
       .filter((copyId) => localCopyIds.has(copyId)),
@@ -68,7 +69,12 @@ export function assignmentFor(
 
 /** The ids of the volumes whose commands an event may have changed. */
 export function volumesAffectedBy(event: StoreEvent, view: StoreView): string[] {
-  if (event.table === "volume") return [event.object.id];
+  if (event.table === "volume") {
+    // The progress of one restore may let another begin.
+    const affectsQueue = [event.object, event.previous].some((it) => it && isReadingBackup(it));
+    const restored = affectsQueue ? [...view.all("volume")].filter(isReadingBackup) : [];
+    return [...new Set([event.object, ...restored].map(({ id }) => id))];
+  }
   if (event.table === "cluster") {
     return [...view.all("volume")].flatMap((volume) =>
       volume.transfer || volume.backups?.run ? volume.id : [],
@@ -89,11 +95,13 @@ function summaryOf(node: Node | undefined): string {
 
 function receiveCommand(view: StoreView, volume: Volume): ReceiveOrder | null {
   const { transfer, home, labels } = volume;
-  if (transfer === null || transfer.kind === "TRANSFER_USE") return null;
-  const fromNodeId = transfer.kind === "TRANSFER_MOVE" ? (home?.nodeId ?? "") : "";
+  if (transfer === null || transfer.kind === "TRANSFER_USE" || isRestoreQueued(view, volume))
+    return null;
+  const isMove = transfer.kind === "TRANSFER_MOVE";
+  const fromNodeId = (isMove ? home : transfer.source)?.nodeId ?? "";
   // A move pulls the images first, to shorten the downtime of running tasks. Other transfers do not wait for
   // images.
-  const containers = (fromNodeId === "" ? [] : currentUsersOf(volume)).flatMap(
+  const containers = (isMove ? currentUsersOf(volume) : []).flatMap(
     (name) => view.byName("service", name)?.spec?.task?.container ?? [],
   );
   return {
@@ -111,10 +119,12 @@ function receiveCommand(view: StoreView, volume: Volume): ReceiveOrder | null {
   };
 }
 
-function sendCommand({ transfer, home }: Volume): SendOrder | null {
-  if (transfer?.kind !== "TRANSFER_MOVE" || home === null) return null;
-  const { id, stage, toNodeId } = transfer;
-  return { transferId: id, stage, copyId: home.copyId, toNodeId };
+function sendCommand({ transfer, home }: Volume, nodeId: string): SendOrder | null {
+  const source = transfer?.kind === "TRANSFER_MOVE" ? home : transfer?.source;
+  if (transfer === null || source?.nodeId !== nodeId) return null;
+  // Nothing writes to the source of a clone, so its final pass is allowed from the start.
+  const stage = transfer.source ? "STAGE_FINAL" : transfer.stage;
+  return { transferId: transfer.id, stage, copyId: source.copyId, toNodeId: transfer.toNodeId };
 }
 
 export const volumeAssignments: AssignmentPart = {

@@ -14,6 +14,7 @@ import { transferReportOf, waitsForJob } from "./advance-transfer.ts";
 import { homeSizeOf } from "./blockers.ts";
 import { placementGroupOf } from "./placement-group.ts";
 import { mustMove } from "./plan-move.ts";
+import { isRestoreQueued } from "./restore-queue.ts";
 import { usersOf } from "./volume-tasks.ts";
 
 /** The `state` and `note` of a VolumeInfo. */
@@ -74,7 +75,8 @@ export function transferInfoOf(view: StoreView, volume: Volume): TransferInfo | 
 
 function transferWording(kind: TransferInfo["kind"]): { state: string; verb: string } {
   if (kind === "TRANSFER_MOVE") return { state: "moving", verb: "is moving to" };
-  if (kind === "TRANSFER_RESTORE") return { state: "restoring", verb: "is being restored on" };
+  if (kind === "TRANSFER_RESTORE" || kind === "TRANSFER_CLONE")
+    return { state: "restoring", verb: "is being restored on" };
   return { state: "switching", verb: "is switching to a copy on" };
 }
 
@@ -86,6 +88,7 @@ function transferCondition(view: StoreView, volume: Volume, transfer: TransferIn
   if (stage === "STAGE_FINAL") {
     return { state, note: `${prefix}: its tasks stop${isMove ? ", and the rest is copied" : ""}` };
   }
+  if (isRestoreQueued(view, volume)) return { state, note: `${prefix}, after earlier restores` };
   const amount =
     totalBytes > 0 ? `: ${formatBytes(copiedBytes)} of ${formatBytes(totalBytes)}` : "";
   const wait = waitsForJob(view, [volume]) ? ", and it waits for a job that uses it" : "";

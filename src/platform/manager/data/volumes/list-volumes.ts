@@ -5,6 +5,7 @@ import type { Volume } from "../../../../gen/skep/Volume.ts";
 import type { VolumeCopy } from "../../../../gen/skep/VolumeCopy.ts";
 import type { VolumeInfo } from "../../../../gen/skep/VolumeInfo.ts";
 import { isLive } from "../../../../manager/orchestrator/task-queries.ts";
+import { databasesOf } from "../../../../model/host-paths/database-storage.ts";
 import { removedServicesByFile } from "../../../../model/managed/records.ts";
 import { volumePolicyOf } from "../../../../model/mounts/volume-policy.ts";
 import { nameOf } from "../../../../model/object-name.ts";
@@ -156,6 +157,7 @@ function recordedInfo(view: StoreView, volume: Volume, copies: readonly CopyOnNo
     hostname: home?.hostname ?? "",
     sizeBytes: homeCopy?.copy.sizeBytes ?? 0,
     users: [...currentUsersOf(volume), ...(homeCopy?.copy.containers ?? [])],
+    databases: databasesOf(volume),
     ...listedCondition(view, volume),
     transfer: transferInfoOf(view, volume),
     failure,
@@ -222,6 +224,7 @@ function localInfo(located: CopyOnNode, services: ReadonlySet<string>): VolumeIn
     hostname,
     sizeBytes: isAside ? 0 : copy.sizeBytes,
     users: isAside ? [] : [...services, ...copy.containers],
+    databases: [],
     ...condition,
     transfer: null,
     failure: null,

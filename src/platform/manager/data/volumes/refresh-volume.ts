@@ -33,7 +33,7 @@ export const oldCopyRetentionMs = 7 * 24 * 60 * 60 * 1000;
 export function refreshVolume(view: StoreView, stored: Volume): Volume | undefined {
   const owned = withOwner(view, stored);
   const labelled = { ...owned, labels: effectiveLabelsOf(view, owned) };
-  const volume = withOldCopiesPruned(view, withHome(view, labelled));
+  const volume = withLastWrites(view, withOldCopiesPruned(view, withHome(view, labelled)));
   const isNeeded =
     volume.home !== null ||
     volume.transfer !== null ||
@@ -110,6 +110,17 @@ function firstHome(view: StoreView, volume: Volume, home: VolumeHome): VolumeHom
       .tasksOfNode(home.nodeId)
       .some((task) => task.status?.runningAt && volumeNamed(task, volume.name));
   return mayHaveData ? home : null;
+}
+
+// The record keeps the time, because a node does not report it again until it has scanned the copy after a restart.
+function withLastWrites(view: StoreView, volume: Volume): Volume {
+  if (!volume.replaced.some(({ backupAt }) => backupAt)) return volume;
+  const reported = copiesOf(view.all("node"), volume.name).map(({ copy }) => copy);
+  const replaced = volume.replaced.map((record) => {
+    const writtenAt = record.backupAt && reported.find(({ id }) => id === record.copyId)?.writtenAt;
+    return writtenAt ? { ...record, writtenAt } : record;
+  });
+  return { ...volume, replaced };
 }
 
 // A replaced copy on a removed node stays recorded, because that host may rejoin. Copies only expire while the home

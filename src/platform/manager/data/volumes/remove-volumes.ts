@@ -14,6 +14,7 @@ import {
   servicesByVolume,
   volumeNames,
 } from "./list-volumes.ts";
+import { mayHaveNewerWrites } from "./newer-writes.ts";
 import { checkNoTransfer } from "./start-transfer.ts";
 import { tasksMounting } from "./volume-tasks.ts";
 
@@ -50,23 +51,33 @@ export function planRemoval(view: StoreView, ref: string, copyRef: string): Remo
 
 /**
  * Plans the removal of old, set-aside copies of volumes whose home copy (the valid one) is healthy. With `all`, also
- * removes unused volumes, unless a copy is on a node that is down and might still be using it.
+ * removes unused volumes, unless a copy is on a node that is down and might still be using it. A copy that may have
+ * newer writes than the backup that replaced it is skipped, and keeps its volume from being removed.
  */
-export function planPrune(view: StoreView, all: boolean): Removal[] {
+export function planPrune(
+  view: StoreView,
+  all: boolean,
+): { readonly removals: Removal[]; readonly skipped: RemovedCopy[] } {
+  const skipped: RemovedCopy[] = [];
   const services = servicesByVolume(view);
   const refs = new Set([...volumeNames(view), ...[...view.all("volume")].map(({ id }) => id)]);
-  return [...refs].flatMap((ref) => {
+  const removals = [...refs].flatMap((ref) => {
     const { volume, copies } = findCopies(view, ref, services);
     if (volume.transfer !== null || copies.length === 0) return [];
     const isIdle = volumeInUseReason(view, volume, copies, services) === "";
-    if (all && isIdle && !copies.some(({ node }) => isDown(node))) {
+    const newerIds = volume.replaced.filter(mayHaveNewerWrites).map(({ copyId }) => copyId);
+    const newer = copies.filter(({ copy }) => newerIds.includes(copy.id));
+    skipped.push(...newer.map((located) => removedCopyOf(volume, located)));
+    if (all && isIdle && newer.length === 0 && !copies.some(({ node }) => isDown(node))) {
       return removalOf({ ...volume, home: null, hadHome: false, users: [] }, copies);
     }
     const old = copies.filter(
-      (located) => located.copy.state === "COPY_ASIDE" && !isHome(volume, located),
+      (located) =>
+        located.copy.state === "COPY_ASIDE" && !isHome(volume, located) && !newer.includes(located),
     );
     return old.length > 0 && usableHomeCopyOf(view, volume) ? removalOf(volume, old) : [];
   });
+  return { removals, skipped };
 }
 
 /** A volume and its copies, except those being deleted. The record may be an unsaved stub. Throws NOT_FOUND. */
@@ -136,11 +147,10 @@ function removalOf(volume: Volume, copies: readonly CopyOnNode[]): Removal {
   const replaced = volume.home ? volume.replaced.filter(({ copyId }) => !ids.includes(copyId)) : [];
   return {
     volume: { ...volume, replaced, discardedCopyIds: [...volume.discardedCopyIds, ...ids] },
-    copies: copies.map(({ node, copy }) => ({
-      volume: volume.id,
-      copyId: copy.id,
-      hostname: hostnameOf(node),
-      sizeBytes: copy.sizeBytes,
-    })),
+    copies: copies.map((located) => removedCopyOf(volume, located)),
   };
+}
+
+function removedCopyOf({ id }: Volume, { node, copy }: CopyOnNode): RemovedCopy {
+  return { volume: id, copyId: copy.id, hostname: hostnameOf(node), sizeBytes: copy.sizeBytes };
 }

@@ -15,7 +15,7 @@ import {
 import { nodeListText } from "../../../../model/volumes/volume-notes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { dockerWarnings } from "../adoption/docker-warnings.ts";
-import { backupWarnings } from "./backup-warnings.ts";
+import { backupWarnings, databaseBackupWarnings } from "./backup-warnings.ts";
 import { canMoveForDeploy } from "./deploy-moves.ts";
 import { optionWarnings } from "./option-warnings.ts";
 import { pinnedReplicaWarnings, replicaWarnings } from "./replica-warnings.ts";
@@ -38,6 +38,7 @@ export function volumeWarnings(
     ...moveWarnings(view, service),
     ...optionWarnings(view, service),
     ...backupWarnings(view, service),
+    ...(isSame ? [] : databaseBackupWarnings(view, service)),
     ...oldNodeWarnings(view, service),
     ...(isSame ? [] : dockerWarnings([...view.all("node")], service)),
   ];

@@ -2,6 +2,8 @@ import { failedPrecondition } from "../../../../base/errors.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { TransferKind } from "../../../../gen/skep/TransferKind.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
+import type { VolumeTransfer } from "../../../../gen/skep/VolumeTransfer.ts";
+import { features, hasFeature } from "../../../../model/features/features.ts";
 import { toTimestamp } from "../../../../model/time.ts";
 import { hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
@@ -11,6 +13,9 @@ import { isUnusedByOwner } from "./foreign-users.ts";
 import { placementGroupOf, usersToMove, usersToMoveAll } from "./placement-group.ts";
 import { areStranded, capacityBlocker } from "./stranded-users.ts";
 
+/** NAME or NAME@SERVICE. */
+export const volumeIdForm = /^[a-zA-Z0-9][\w.-]{0,254}(@[a-zA-Z0-9][\w.-]{0,254})?$/;
+
 /** The current time and an id generator, passed in to keep planning pure. */
 export interface TransferContext {
   readonly nowMs: number;
@@ -18,7 +23,8 @@ export interface TransferContext {
 }
 
 /** Describes a transfer, which gives a volume a new home (its one valid copy). */
-export interface TransferPlan {
+export interface TransferPlan
+  extends Pick<VolumeTransfer, "source" | "diskBytes" | "backupAt" | "allowsMetadataLoss"> {
   readonly id: string;
   readonly kind: TransferKind;
   readonly node: Node;
@@ -27,21 +33,18 @@ export interface TransferPlan {
   readonly copyId?: string;
   /** For TRANSFER_RESTORE. */
   readonly snapshotId?: string;
-  readonly allowsMetadataLoss?: boolean | undefined;
 }
 
 /** The volume with a transfer that begins now. */
 export function withTransfer(volume: Volume, plan: TransferPlan, context: TransferContext): Volume {
-  const { id, kind, node, isRequested, copyId = context.newId(), snapshotId = "" } = plan;
+  const { id, kind, node, copyId = context.newId(), snapshotId = "", ...details } = plan;
   const since = toTimestamp(context.nowMs);
   const stage = "STAGE_COPYING";
-  const transfer = { id, kind, stage, toNodeId: node.id, copyId, isRequested, since } as const;
-  const { allowsMetadataLoss } = plan;
   return {
     ...volume,
     // Clears the reason why the volume could not move.
     obstacle: "",
-    transfer: { ...transfer, snapshotId, ...(allowsMetadataLoss && { allowsMetadataLoss }) },
+    transfer: { id, kind, stage, toNodeId: node.id, copyId, since, snapshotId, ...details },
   };
 }
 
@@ -83,8 +86,16 @@ export function replacementBlocker(
   return (
     targetBlocker(view, [volume], node) ||
     (kind === "TRANSFER_RESTORE" ? capabilityBlocker(node, "restic") : "") ||
+    (kind === "TRANSFER_CLONE" ? cloneBlocker(node) : "") ||
     (stays ? "" : usersBlocker(view, volume, node))
   );
+}
+
+/** Why a node can be neither the source nor the destination of a clone; "" if it can. */
+export function cloneBlocker(node: Node): string {
+  return hasFeature(node.description, "stale-copies")
+    ? capabilityBlocker(node, "rsync")
+    : `node ${hostnameOf(node)} must be upgraded to Skep ${features["stale-copies"].since} or later first`;
 }
 
 // If no available node can run the volume's services, they need both the data and new constraints. Deploying new

@@ -1,14 +1,19 @@
 import { elapsedInWords } from "../../../../base/elapsed.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { NodeForecast } from "../../../../gen/skep/NodeForecast.ts";
+import type { Task } from "../../../../gen/skep/Task.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import type { VolumeCopy } from "../../../../gen/skep/VolumeCopy.ts";
 import type { VolumeRisk } from "../../../../gen/skep/VolumeRisk.ts";
+import { isLive } from "../../../../manager/orchestrator/task-queries.ts";
 import { hasBackupSchedule } from "../../../../model/backups/backup-labels.ts";
+import { databaseHostPathsOf, databasesOf } from "../../../../model/host-paths/database-storage.ts";
+import { pathKindOn } from "../../../../model/host-paths/path-reports.ts";
 import { volumePolicyOf } from "../../../../model/mounts/volume-policy.ts";
+import { nameOf } from "../../../../model/object-name.ts";
 import { timestampMs } from "../../../../model/time.ts";
 import { hostnameOf, inventoryOf } from "../../../../model/volumes/copies.ts";
-import { namedVolumesOf } from "../../../../model/volumes/task-volumes.ts";
+import { namedVolumesOf, taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { backupBlocker } from "../../data/backups/backup-blocker.ts";
 import { drainBlocker } from "../../data/volumes/plan-move.ts";
@@ -29,9 +34,10 @@ export function* volumeRisks(
   const volumes: VolumeRisk[] = [];
   for (const volume of homed) {
     const backedUpAt = lastBackupOf(view, volume);
+    const databases = databasesOf(volume).join(", ");
     const backup = backedUpAt
       ? `its last backup was made ${elapsedInWords(nowMs - timestampMs(backedUpAt)).toLowerCase()} ago`
-      : "it has no backup";
+      : `it has no backup${databases && `, although it holds the data of database ${databases}`}`;
     const risk = {
       text: `volume ${volume.id} is lost, and ${backup}`,
       remedy: volumeRemedy(view, volume),
@@ -49,7 +55,39 @@ export function* volumeRisks(
     backedUpAt: null,
     obstacle: "",
   }));
-  return { volumes, localVolumes };
+  return { volumes, localVolumes: [...localVolumes, ...hostPathRisks(view, node)] };
+}
+
+// Goes by the services' specs, so a path counts even before the node has created or reported it.
+function hostPathRisks(view: StoreView, node: Node): VolumeRisk[] {
+  const databaseByPath = new Map(
+    view.tasksOfNode(node.id).flatMap((task) => {
+      const service = view.get("service", task.serviceId);
+      if (service === undefined) return [];
+      const paths = databaseHostPathsOf(taskOfSlot(service, task.slot));
+      const isReplacement = (other: Task) =>
+        isLive(other) &&
+        other.slot === task.slot &&
+        other.nodeId !== "" &&
+        other.nodeId !== node.id;
+      const hasLeft = () => !isLive(task) && view.tasksOfService(service.id).some(isReplacement);
+      return paths.length === 0 || hasLeft()
+        ? []
+        : paths.map((path) => [path, nameOf(service)] as const);
+    }),
+  );
+  return [...databaseByPath]
+    .filter(([path]) => pathKindOn(node, path) !== "PATH_SHARED")
+    .map(([path, database]) => ({
+      risk: {
+        text: `the data of database ${database} in the host path ${path} is lost, and it has no backup`,
+        remedy:
+          "keep it in a volume with a schedule, such as the label skep.backup=@daily, or back it up yourself",
+      },
+      volume: path,
+      backedUpAt: null,
+      obstacle: "",
+    }));
 }
 
 /** Suggests the next step towards making the volume survive the loss of its host. */

@@ -32,6 +32,7 @@ import { pressureProblems } from "./pressure-problems.ts";
 import { problemOf, swarmSubject } from "./problem.ts";
 import { withProblemTimes } from "./problem-times.ts";
 import { releaseProblems } from "./release-problems.ts";
+import { returnedCopyProblems } from "./returned-copies.ts";
 import { serviceProblems } from "./service-problems.ts";
 import { routeThresholdProblems, siteProblems } from "./site-problems.ts";
 import { spareVolumeProblems } from "./spare-volumes.ts";
@@ -63,6 +64,7 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
   yield* subnetProblems(view);
   yield outdatedVolumeProblems(view);
   yield spareVolumeProblems(view);
+  yield [...view.all("volume")].flatMap((volume) => returnedCopyProblems(view, volume));
   for (const service of [...view.all("service")]) yield killProblems(view, service, nowMs);
   for (const service of [...view.all("service")]) yield serviceProblems(view, service, nowMs);
   for (const service of [...view.all("service")]) yield divergedDataProblems(view, service);

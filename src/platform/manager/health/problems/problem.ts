@@ -56,7 +56,8 @@ export type ProblemKind = (typeof problemKinds)[number];
 /** The object that a problem is about. */
 export type Subject = Pick<Problem, "object" | "objectId" | "name" | "stack">;
 
-const textLengthMax = 500;
+/** Leaves room for four commands with the generated name of a volume. */
+const textLengthMax = 1_000;
 
 /** How long a rolled-back update or deploy is listed as a problem, unless a new one follows. */
 export const rollbackProblemTtlMs = 3_600_000;

@@ -14,6 +14,7 @@ import { isNoopVolumeCommand } from "../../../../model/volumes/noop-command.ts";
 import type { Copies } from "../../../../worker/volumes/copies/copies.ts";
 import { isActiveOrExternal } from "../../../../worker/volumes/copies/copy.ts";
 import { CopySizes } from "../../../../worker/volumes/copies/copy-sizes.ts";
+import { LastWrites } from "../../../../worker/volumes/copies/last-writes.ts";
 import type { Volumes } from "../../../../worker/volumes/volumes.ts";
 import { usableBytesOf } from "../rsync/free-space.ts";
 import { CopyReconciler } from "./copy-reconciler.ts";
@@ -42,6 +43,7 @@ export class VolumeAgent {
   readonly #deps: VolumeAgentDeps;
   readonly #reconciler: CopyReconciler;
   readonly #generations: Generations;
+  readonly #lastWrites: LastWrites;
   readonly #updates = new EventEmitter().setMaxListeners(0);
   readonly #stop = new AbortController();
   #parts: readonly VolumePart[] = [];
@@ -61,6 +63,7 @@ export class VolumeAgent {
     const commandsFor = (name: string) => this.commandsFor(name);
     this.#reconciler = new CopyReconciler({ ...deps, copies: this.copies, commandsFor });
     this.sizes = new CopySizes(deps.clock);
+    this.#lastWrites = new LastWrites(deps.clock, () => this.reportNow());
     const fingerprintOf = (id: string) => this.sizes.fingerprintOf(id);
     this.#generations = new Generations({
       ...deps,
@@ -144,11 +147,12 @@ export class VolumeAgent {
     }
   }
 
-  /** Whether nothing can write to the copy: it is sealed against new users, and no container or upload is using it. */
+  /** Whether nothing can write to the copy: it is sealed or set aside, and no container or upload is using it. */
   isQuiesced(copyId: string): boolean {
-    const isSealed = this.copies.find(copyId)?.isSealed === true;
+    const copy = this.copies.find(copyId);
+    const isClosed = copy !== undefined && (copy.isSealed || copy.state === "COPY_ASIDE");
     return (
-      isSealed && !this.copies.isWritten(copyId) && this.copies.runningWith(copyId).length === 0
+      isClosed && !this.copies.isWritten(copyId) && this.copies.runningWith(copyId).length === 0
     );
   }
 
@@ -174,6 +178,7 @@ export class VolumeAgent {
     await this.copies.disk.runIfHealthy(() => this.#deps.volumes.homes.flush()).catch(() => {});
     const space = await statfs(this.copies.root).catch(() => undefined);
     if (space) this.#freeBytes = nextFreeBytes(this.#freeBytes, Math.max(0, usableBytesOf(space)));
+    void this.#lastWrites.scanNext(this.copies.all());
     let mounted: Set<string> | undefined;
     this.sizes.measureDue(this.copies.all(), {
       usedBytes: space ? (space.blocks - space.bfree) * space.bsize : Number.NaN,
@@ -227,7 +232,7 @@ export class VolumeAgent {
     }
     const described = copies.map((copy) => {
       const containers = isActiveOrExternal(copy) ? (standalone.get(copy.name) ?? []) : [];
-      return describeCopy(copy, this.sizes.of(copy.id), containers);
+      return describeCopy(copy, this.sizes.of(copy.id), containers, this.#lastWrites.of(copy));
     });
     const reported = limitCopies(described, { tracked, mounted });
     if (reported.length < copies.length && !this.#hasWarned) {

@@ -8,6 +8,7 @@ import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
 import type { RestoreDeps } from "../backups/restore-snapshot.ts";
 import type { PartDeps } from "../commands/volume-part.ts";
 import type { IncomingCopy } from "./incoming-copy.ts";
+import { receiveClone } from "./receive-clone.ts";
 import { fetchSourceMetadata, type ReceiveMoveDeps, receiveMove } from "./receive-move.ts";
 import { receiveSnapshot } from "./receive-snapshot.ts";
 
@@ -104,6 +105,8 @@ export class CopyReceiver {
       await receiveMove(incoming, () => this.#markDone(incoming.signal), this.#deps);
     } else if (kind === "TRANSFER_RESTORE") {
       await receiveSnapshot(incoming, this.#deps);
+    } else if (kind === "TRANSFER_CLONE") {
+      await receiveClone(incoming, this.#deps);
     } else if (kind !== "TRANSFER_EMPTY") {
       throw new ClusterError("UNIMPLEMENTED", "its version does not know this kind of transfer");
     }

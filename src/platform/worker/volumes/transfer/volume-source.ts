@@ -83,7 +83,7 @@ export class VolumeSource {
   }
 
   describe(request: DescribeCopyRequest, context: CallContext): DescribeCopyResponse {
-    const { labels, sinceMs } = this.#requireActiveCopy(this.#authorize(request, context).copyId);
+    const { labels, sinceMs } = this.#requireCopy(this.#authorize(request, context).copyId);
     return { labels, createdAtMs: sinceMs };
   }
 
@@ -152,9 +152,9 @@ export class VolumeSource {
     );
   }
 
-  #requireActiveCopy(id: string): Copy {
+  #requireCopy(id: string): Copy {
     const copy = this.#agent.copies.find(id);
-    if (copy?.state === "COPY_ACTIVE") return copy;
+    if (copy?.state === "COPY_ACTIVE" || copy?.state === "COPY_ASIDE") return copy;
     throw failedPrecondition("its copy is gone");
   }
 
@@ -173,7 +173,7 @@ export class VolumeSource {
     await write(noData); // Tells the caller that the call was accepted.
     // The last pass waits until all writers have stopped, sending keepalives meanwhile.
     while (isLast && !agent.isQuiesced(copyId)) {
-      this.#requireActiveCopy(copyId);
+      this.#requireCopy(copyId);
       const waited = new AbortController();
       const either = anySignal(signal, waited.signal);
       await Promise.race([
@@ -182,7 +182,7 @@ export class VolumeSource {
       ]).finally(() => waited.abort());
       await write(noData);
     }
-    await folderSender(this.#requireActiveCopy(copyId).dataPath, this.#clock, true).send({
+    await folderSender(this.#requireCopy(copyId).dataPath, this.#clock, true).send({
       step: step === "SEND_LIST" ? "list" : "rsync",
       isLive: !isLast,
       input,

@@ -252,9 +252,8 @@ table(
     restoreTarget(
       stateWithData({ node }),
       aVolumeNamed("log", { home: null }),
-      1,
+      { kind: "TRANSFER_RESTORE", diskBytes: 1, isOtherVolumesBackup: isFromOther },
       undefined,
-      isFromOther,
     ).id,
   {
     "on the node with the fewest volumes": [[[aHolder(1), aHolder(2, [])], false], "node2"],

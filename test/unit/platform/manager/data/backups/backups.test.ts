@@ -188,7 +188,13 @@ describe("the node of a restore", () => {
   for (const [name, given, bytes, wanted, want] of cases) {
     it(name, async () => {
       const { view, volume } = stage(given);
-      const choose = async () => restoreTarget(view, volume, bytes, view.get("node", wanted)).id;
+      const choose = async () =>
+        restoreTarget(
+          view,
+          volume,
+          { kind: "TRANSFER_RESTORE", diskBytes: bytes },
+          view.get("node", wanted),
+        ).id;
       assert.match(await choose().catch(errorMessage), want);
     });
   }

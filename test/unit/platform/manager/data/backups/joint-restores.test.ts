@@ -87,7 +87,9 @@ const equal = { node: [2, 1, 3].map((n) => aHolder(n, [])) };
 
 table(
   "the node for a volume without a home",
-  ofData((tx, data) => restoreTarget(tx, data, 0, undefined).id),
+  ofData(
+    (tx, data) => restoreTarget(tx, data, { kind: "TRANSFER_RESTORE", diskBytes: 0 }, undefined).id,
+  ),
   {
     "has the lowest id of equal ones": [[{ home: null }, equal], "node1"],
     "suits a guest if possible": [orphaned({ home: null }, { on: 3 }, equal), "node3"],
@@ -98,7 +100,12 @@ table(
   "a backup that is too large",
   ([volume, nodeId]: [VolumeInput, string]) => {
     const view = stateOf([volume]);
-    return restoreTarget(view, volumeIn(view), 2 ** 40, view.get("node", nodeId));
+    return restoreTarget(
+      view,
+      volumeIn(view),
+      { kind: "TRANSFER_RESTORE", diskBytes: 2 ** 40 },
+      view.get("node", nodeId),
+    );
   },
   {
     "for the home suggests another node": [[{}, ""], refused(/--node chooses another node$/)],

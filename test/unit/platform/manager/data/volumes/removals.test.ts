@@ -102,7 +102,7 @@ table(
 table(
   "a prune",
   ([all, given]: [boolean, State]) =>
-    planPrune(stateWithData({ ...two, ...given }), all).map(({ volume }) =>
+    planPrune(stateWithData({ ...two, ...given }), all).removals.map(({ volume }) =>
       volume.discardedCopyIds.join(),
     ),
   {

@@ -1,0 +1,87 @@
+import type { TransferStartedJson } from "../../api/wire/cluster-volume.ts";
+import { errorMessage } from "../../base/errors.ts";
+import { hasReason } from "../../client/routes/api-error.ts";
+import { invalid } from "../../project/values/values.ts";
+import { formatUserError, type Session } from "../session.ts";
+import { escapeControl } from "../text/escape-control.ts";
+import { hostPathDatabaseTexts, lostVolumesInOrder, noBackupText } from "./lost-volumes.ts";
+import { requiringVolumeSupport } from "./older-versions/unknown-routes.ts";
+import {
+  type Attempt,
+  confirmRestores,
+  type Restore,
+  type RestoreOptions,
+  startRestore,
+} from "./restore-steps.ts";
+import { waitForTransfer, waitForUsers } from "./wait-for-transfer.ts";
+
+/** Runs `volume restore --all`. Continues past failures, and throws all errors at the end. */
+export async function restoreAllLost(
+  session: Session,
+  query: Restore["query"],
+  options: RestoreOptions,
+): Promise<void> {
+  // `at` is now either an RFC 3339 time, which has colons, or a backup ID.
+  if (query.at !== undefined && !query.at.includes(":")) {
+    throw invalid("--at", query.at, "a time, because an ID names the backup of only one volume");
+  }
+  const lost = lostVolumesInOrder(
+    await requiringVolumeSupport(session.client.clusterVolumes.list()),
+  );
+  if (lost.length === 0 && options.quiet !== true) {
+    session.print("no volume needs a restore: none is unreachable or lost");
+  }
+  for (const text of hostPathDatabaseTexts(await session.client.services.list()))
+    session.warn(escapeControl(text));
+  const problems: string[] = [];
+  const attempt: Attempt = (name, step) =>
+    step().catch((error: unknown) => {
+      const volume = hasReason(error, "no-backup") && lost.find(({ ID }) => ID === name);
+      const reason = errorMessage(error);
+      if (!volume) problems.push(formatUserError(error));
+      else if (volume.Users.length > 0) problems.push(noBackupText(volume, reason));
+      else session.warn(escapeControl(noBackupText(volume, reason)));
+    });
+  const requested = lost.map(({ ID }) => ({ name: ID, query }));
+  const restores = await confirmRestores(session, requested, options, attempt);
+  const isInUse = ({ name }: Restore) =>
+    lost.some(({ ID, Users }) => ID === name && Users.length > 0);
+  const startedIds = new Set<string>();
+  const users: string[] = [];
+  // The unused volumes wait, so that they take neither bandwidth nor disk space from the others.
+  for (const batch of [restores.filter(isInUse), restores.filter((it) => !isInUse(it))])
+    users.push(...(await restoreTogether(session, batch, startedIds, options, attempt)));
+  // A service may need several of the volumes, so it is awaited only after the last one.
+  await waitForUsers(session, users, options);
+  if (problems.length > 0) throw new Error(problems.join("\n"));
+}
+
+// Starts all restores before it waits for any, so that the nodes work in parallel. The leader queues those of one node in
+// this order. Resolves with the users of the restored volumes.
+async function restoreTogether(
+  session: Session,
+  restores: readonly Restore[],
+  startedIds: Set<string>,
+  options: RestoreOptions,
+  attempt: Attempt,
+): Promise<string[]> {
+  const transfers = new Map<string, TransferStartedJson>();
+  for (const restore of restores) {
+    // An older leader makes no plan, so a volume may have been restored together with an earlier one.
+    if (startedIds.has(restore.name)) continue;
+    await attempt(restore.name, async () => {
+      if (session.interrupted.aborted) throw new Error(`volume ${restore.name} was not restored`);
+      const started = await startRestore(session, restore, options);
+      for (const id of started.Volumes) startedIds.add(id);
+      transfers.set(restore.name, started);
+    });
+  }
+  const users: string[] = [];
+  for (const [name, started] of options.detach === true ? [] : transfers) {
+    await attempt(name, async () => {
+      users.push(...(await waitForTransfer(session, started, options)));
+    });
+    if (session.interrupted.aborted) break;
+  }
+  return users;
+}

@@ -1,0 +1,155 @@
+import assert from "node:assert/strict";
+import { must } from "../../../../../../src/base/assert.ts";
+import type { ExecCommand } from "../../../../../../src/gen/skep/ExecCommand.ts";
+import type { MountInput } from "../../../../../../src/gen/skep/Mount.ts";
+import { toTimestamp } from "../../../../../../src/model/time.ts";
+import { volumeCommandFor } from "../../../../../../src/platform/manager/data/volumes/commands.ts";
+import { resolveExecTarget } from "../../../../../../src/platform/manager/exec/exec-target.ts";
+import { returnedCopyProblems } from "../../../../../../src/platform/manager/health/problems/returned-copies.ts";
+import { aCluster } from "../../../../../support/fakes/builders.ts";
+import {
+  VolumeCluster,
+  withState,
+  withVolumes,
+} from "../../../../../support/volumes/volume-cluster.ts";
+
+describe("in a swarm with a repository", () => {
+  let cluster: VolumeCluster;
+  const backupMs = 1_000_000;
+  const volume = (id = "data") => must(cluster.view.get("volume", id), id);
+  const restore = (ref: string, node = "", diskBytes = 1) =>
+    cluster.control.restoreVolume({
+      ...{ ref, node, diskBytes, snapshotId: "a".repeat(64), companions: [], alone: false },
+      backupAt: toTimestamp(backupMs),
+    });
+  /** Restores "data" on another node, and returns its former home. */
+  const replace = async ({ isNodeDown }: { isNodeDown: boolean }) => {
+    await cluster.deploy("db", withVolumes());
+    const home = must(volume().home, "the home");
+    if (isNodeDown) await cluster.changeNode(home.nodeId, withState("DOWN"));
+    await restore("data");
+    await cluster.settle(20_000);
+    await cluster.changeNode(home.nodeId, withState("READY_NODE"));
+    await cluster.settle();
+    return home;
+  };
+
+  beforeEach(async () => {
+    cluster = new VolumeCluster();
+    const { repository } = aCluster({ repository: { id: "r", spec: { location: "/r" } } });
+    await cluster.memory.store.update((tx) => {
+      if (repository) tx.update("cluster", { ...must(tx.cluster(), "the cluster"), repository });
+    });
+    cluster.start();
+  });
+  afterEach(() => cluster.stop());
+
+  const returns = [
+    { name: "with newer writes", isNodeDown: true, afterMs: 1, want: { named: 1, pruned: 0 } },
+    { name: "without newer writes", isNodeDown: true, afterMs: 0, want: { named: 0, pruned: 1 } },
+    { name: "of an old node", isNodeDown: true, want: { named: 0, pruned: 0 } },
+    { name: "after a rollback", isNodeDown: false, afterMs: 1, want: { named: 0, pruned: 1 } },
+  ];
+  for (const { name, isNodeDown, afterMs, want } of returns) {
+    it(`a replaced copy ${name} is named ${want.named} and pruned ${want.pruned} times`, async () => {
+      const { nodeId } = await replace({ isNodeDown });
+      const report = async (writtenAt: object) => {
+        await cluster.changeInventory(nodeId, ({ copies }) => ({
+          copies: copies.map(({ writtenAt: _, ...copy }) => ({ ...copy, ...writtenAt })),
+        }));
+        await cluster.settle(1_000);
+      };
+      if (afterMs !== undefined) await report({ writtenAt: toTimestamp(backupMs + afterMs) });
+      await report({}); // The node's daemon has restarted.
+      await cluster.control.removeService({ ref: "db" });
+      await cluster.settle();
+      const named = returnedCopyProblems(cluster.view, volume()).length;
+      const { copies, skipped } = await cluster.control.pruneVolumes({ all: false, dryRun: true });
+      assert.deepEqual({ named, pruned: copies.length }, want);
+      assert.equal(skipped.length, 1 - want.pruned);
+      const all = await cluster.control.pruneVolumes({ all: true, dryRun: true });
+      assert.equal(all.copies.length, 2 * want.pruned);
+    });
+  }
+
+  it("a copy on a node of an older version is refused to readers", async () => {
+    const { nodeId, copyId } = await replace({ isNodeDown: true });
+    await cluster.changeNode(nodeId, (node) => ({
+      ...node,
+      description: {
+        ...must(node.description, "the description"),
+        features: ["volumes", "relays"],
+      },
+    }));
+    const volumeFiles = { volume: "data", action: "read", path: "/", chosenCopy: copyId };
+    assert.throws(
+      () => resolveExecTarget(cluster.view, { volumeFiles } as ExecCommand),
+      /upgrade it to/,
+    );
+    const request = { ref: "data", copy: copyId, into: "second", node: "", alone: false };
+    await assert.rejects(cluster.control.cloneCopy(request), /must be upgraded/);
+  });
+
+  it("a clone is undone when its source is switched to", async () => {
+    const { nodeId, copyId: copy } = await replace({ isNodeDown: true });
+    cluster.transfers = "stalled";
+    await cluster.control.cloneCopy({ ref: "data", copy, into: "second", node: "", alone: false });
+    await cluster.deploy("second", withVolumes({ volumes: ["second"] }));
+    await cluster.control.useVolume({ ref: "data", node: nodeId, copy, empty: false });
+    await cluster.settle(20_000);
+    assert.match(volume("second").failure?.reason ?? "", /is not set aside/);
+  });
+
+  it("a node runs two restores of volumes in use, and one of unused volumes", async () => {
+    const ids = ["unused1", "unused2", "c", "b", "a"];
+    for (const id of ids.slice(2)) await cluster.deploy(id, withVolumes({ volumes: [id] }));
+    cluster.transfers = "stalled";
+    for (const id of ids) {
+      await restore(id, "n1");
+      await cluster.settle(200);
+    }
+    const running = ids.filter((id) => volumeCommandFor(cluster.view, id, "n1")?.receive);
+    assert.deepEqual(running, ["unused1", "c", "b"]);
+    cluster.transfers = "done";
+    await cluster.settle(20_000);
+    assert.deepEqual(
+      ids.filter((id) => volume(id).home?.nodeId !== "n1"),
+      [],
+    );
+  });
+
+  it("a restore counts the space that earlier ones still need", async () => {
+    await restore("first", "n1", 6e11);
+    await assert.rejects(restore("second", "n1", 6e11), /n1 has 400GB free/);
+  });
+
+  const target = "/var/lib/postgresql/data";
+  const named = (labels = {}): MountInput => ({
+    type: "VOLUME",
+    source: "v",
+    target,
+    volume: { labels },
+  });
+  const dumps: MountInput = { type: "BIND", source: "/srv/dumps", target: "/dumps" };
+  const databases: [name: string, mounts: MountInput[], want: string[]][] = [
+    [
+      "in a host path",
+      [{ type: "BIND", source: "/srv/db", target }, dumps],
+      ["the host path /srv/db"],
+    ],
+    ["in a volume without a schedule", [named()], ["volume v"]],
+    ["in a volume with a schedule", [named({ "skep.backup": "@daily" }), dumps], []],
+    ["in a volume whose backups are off", [named({ "skep.backup": "off" })], []],
+  ];
+  for (const [name, mounts, want] of databases) {
+    it(`a database ${name} gets ${want.length} warnings about its backup`, async () => {
+      const warnings = await cluster.deploy("db", {
+        task: { container: { image: "postgres", mounts } },
+      });
+      assert.deepEqual(
+        warnings.flatMap((text) => /has no backup: its data is in ([^,;]*)/.exec(text)?.[1] ?? []),
+        want,
+      );
+    });
+  }
+});
