@@ -18,7 +18,7 @@ const exceptions: Readonly<Record<string, string>> = {
     worker/volumes/subpath builder/context/cached-context builder/files/digest-cache runtime/debug/mount-tools`,
   "the files are temporary, or their content does not matter": `
     base/restic/runner builder/files/download builder/files/external-sources builder/run/mount-points
-    cli/dashboard/open-browser cli/logs/sort-lines daemon/cluster/start-reserve
+    cli/dashboard/open-browser cli/logs/sort-lines daemon/cluster/start-reserve platform/worker/volumes/manifest/hard-links
     daemon/saved-images/image-archive image/image-index runtime/rootfs/standard-files worker/pressure/probe-disk
     platform/worker/volumes/backups/point-in-time-copy platform/worker/volumes/backups/baselines`,
   "they write drafts or trees, which are synced before they count": `

@@ -14,6 +14,12 @@ const volumeTag = "skep-volume";
 /** The name of the volume's folder in a snapshot. */
 export const dataEntry = "_data";
 
+/** The only file in a receipt. */
+export const receiptFile = "receipt";
+
+/** Marks a receipt whose file is the manifest of the data: a list of all files with their metadata. */
+export const manifestTag = "manifest=1";
+
 /** A complete backup of a volume. */
 export interface VolumeBackup extends BackupReceipt {
   /** restic's id of the snapshot with the data. */
@@ -26,6 +32,8 @@ export interface VolumeBackup extends BackupReceipt {
   readonly isForeign: boolean;
   /** The backup does not expire before this time. Set if the volume was later replaced or lost half of its data. */
   readonly heldUntilMs?: number | undefined;
+  /** restic's id of the receipt, if that has a manifest. Those of older versions have none. */
+  readonly manifestId?: string;
 }
 
 /** The metadata in the tags of a receipt. */
@@ -106,6 +114,7 @@ export function backupsAmong(snapshots: readonly Snapshot[], hosts: Hosts): Volu
       hostname: tagOf(receipt, "node"),
       sizeBytes: Number(tagOf(receipt, "size")) || 0,
       diskBytes: Number(tagOf(receipt, "disk")) || 0,
+      ...(receipt.tags.includes(manifestTag) && { manifestId: receipt.id }),
     };
   });
 }

@@ -18,6 +18,7 @@ const packageSources = [
   ...["dist/skep/skep.cjs", "dist/skep/skepd.cjs", "package.json", "package-lock.json"],
   ...["dist/skep/layer-thread-main.cjs", "scripts/bundle-package.mjs", "packaging/skepd.service"],
   "dist/skep/file-thread-main.cjs",
+  "dist/skep/manifest-thread-main.cjs",
   "dist/skep/resolver-main.cjs",
   "dist/skep/search-thread-main.cjs",
   ...["control", "postinst", "prerm", "postrm", "skepd", "haproxy-is-used"].map(

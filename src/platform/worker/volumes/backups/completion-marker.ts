@@ -1,13 +1,19 @@
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { runCommand } from "../../../../base/command.ts";
-import { dataEntry, receiptTags } from "../../../../model/backups/backup-series.ts";
+import {
+  dataEntry,
+  manifestTag,
+  receiptFile,
+  receiptTags,
+} from "../../../../model/backups/backup-series.ts";
 import { holdTags } from "../../../../model/backups/holds.ts";
 import { orderTag } from "../../../../model/backups/snapshot-tags.ts";
+import { manifestOf } from "../manifest/manifest-thread.ts";
 import { callOptionsOf, type Upload, type UploadedMember } from "./backup-job.ts";
 import { treeTimeoutMs } from "./scratch.ts";
 
-/** Uploads the snapshot that marks a member's data as complete, and returns its id. */
+/** Uploads the snapshot that marks a member's data as complete and holds its manifest, and returns its id. */
 export async function uploadCompletionMarker(
   { volume: { id }, command, folder, fileBytes, diskBytes }: UploadedMember,
   { job, restic, pair, timeMs, earlier }: Upload,
@@ -18,13 +24,12 @@ export async function uploadCompletionMarker(
   const ownSnapshots = earlier.filter(({ host }) => host === job.access.host);
   const tags = [
     ...receiptTags(id, pair, { sizeBytes, diskBytes, companions, hostname: hostname(), stack }),
+    manifestTag,
     orderTag(earlier, id, timeMs),
     ...holdTags(ownSnapshots, { volumeId: id, timeMs, dataId, fileBytes }, confirmedMs),
   ];
-  async function* content(): AsyncGenerator<Uint8Array> {
-    yield Buffer.from(`The backup of volume ${id} with the tag pair=${pair} is complete.\n`);
-  }
-  const request = { source: { file: "receipt", content }, tags, timeMs };
+  const content = () => manifestOf(join(folder, dataEntry), job.signal);
+  const request = { source: { file: receiptFile, content }, tags, timeMs };
   return (await restic.backup(job.access, request, callOptionsOf(job))).snapshotId;
 }
 

@@ -4,7 +4,8 @@ import { anySignal } from "../../../../base/async/any-signal.ts";
 import { renameDurably } from "../../../../base/atomic-file.ts";
 import { type Clock, sleep } from "../../../../base/clock.ts";
 import { tryCommand } from "../../../../base/command.ts";
-import { ClusterError, failedPrecondition } from "../../../../base/errors.ts";
+import { ClusterError, errorMessage, failedPrecondition } from "../../../../base/errors.ts";
+import { removeXattr } from "../../../../base/kernel/xattrs.ts";
 import type { Restic } from "../../../../base/restic/restic.ts";
 import { formatBytes } from "../../../../base/size.ts";
 import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
@@ -12,13 +13,19 @@ import {
   backupsAmong,
   chooseBackup,
   dataEntry,
+  receiptFile,
   seriesTags,
   type VolumeBackup,
 } from "../../../../model/backups/backup-series.ts";
 import { diskUsage } from "../../../../worker/volumes/copies/copy-sizes.ts";
+import { defaultAcl, xfsAclAliases } from "../manifest/attributes.ts";
+import { compareManifests } from "../manifest/compare-manifests.ts";
+import { manifestOf, removeAclAliases } from "../manifest/manifest-thread.ts";
 import { usableBytesOf } from "../rsync/free-space.ts";
 
 const measureEveryMs = 2_000;
+/** Leaves room for the advice in a failure message. */
+const quoteLengthMax = 250;
 const digTimeoutMs = 3_600_000;
 /** Holes are not punched in smaller files. */
 const holeBytesMin = 1024 * 1024;
@@ -45,11 +52,19 @@ export interface RestoreDeps {
   readonly clock: Clock;
 }
 
-/** Restores a snapshot into `folder`, without fsync. restic verifies each file after writing it. */
+export interface RestoredBackup extends VolumeBackup {
+  /** Says which metadata the restored files lack, or why that is unknown. The caller decides whether to use them. */
+  readonly loss: string | undefined;
+}
+
+/**
+ * Restores a snapshot into `folder`, without fsync. restic verifies the content of each file, and the metadata is
+ * compared with the backup's manifest.
+ */
 export async function restoreSnapshot(
   request: SnapshotRequest,
   { restic, clock }: RestoreDeps,
-): Promise<VolumeBackup> {
+): Promise<RestoredBackup> {
   const { command, snapshotId, folder, workFolder, signal } = request;
   const access = command.repository;
   if (!access) throw failedPrecondition("the repository is no longer set");
@@ -67,15 +82,39 @@ export async function restoreSnapshot(
       `the restore needs ${formatBytes(neededBytes)}${why}, but only ${formatBytes(freeBytes)} are free: make room, or choose another node`,
     );
   }
+  const restored = join(workFolder, dataEntry);
   const ended = new AbortController();
   showProgress(request, neededBytes, clock, anySignal(signal, ended.signal)).catch(() => {});
-  await restic
-    .restore(access, { snapshotId, target: workFolder }, { signal })
-    .finally(() => ended.abort());
-  const restored = join(workFolder, dataEntry);
+  // Otherwise every restored file would inherit the default ACL of the node's volumes folder.
+  removeXattr(workFolder, defaultAcl);
+  let xattrLoss: string | undefined;
+  const onXattrError = (text: string) => {
+    xattrLoss = `restic cannot set an extended attribute: ${text.replace(`${restored}/`, "").slice(-quoteLengthMax)}`;
+  };
+  // From 0.17 on, restic removes the attributes that a snapshot lacks, which on XFS would take the ACLs with them.
+  const options = { snapshotId, target: workFolder, excludedXattrs: xfsAclAliases, onXattrError };
+  await restic.restore(access, options, { signal }).finally(() => ended.abort());
   if (hasHoles) await digHoles(restored);
   await renameDurably(restored, folder);
-  return backup;
+  await removeAclAliases(folder, signal);
+  const manifest =
+    backup.manifestId && restic.stream(access, backup.manifestId, receiptFile, { signal });
+  return { ...backup, loss: (manifest && (await findLoss(manifest, request))) || xattrLoss };
+}
+
+// A manifest that cannot be read must not stand in the way of the data, so that counts as a loss that users can accept.
+async function findLoss(
+  original: AsyncIterable<Buffer>,
+  { folder, workFolder, signal }: SnapshotRequest,
+): Promise<string | undefined> {
+  try {
+    const copy = manifestOf(folder, signal);
+    const difference = await compareManifests({ original, copy, workFolder, signal });
+    return difference && `the restored files differ from the backup: ${difference}`;
+  } catch (error) {
+    signal.throwIfAborted();
+    return `the restored files cannot be compared with the backup: ${errorMessage(error).slice(0, quoteLengthMax)}`;
+  }
 }
 
 // Polls the disk usage, because restic 0.14 reports no restore progress.

@@ -1,3 +1,5 @@
+import { accessAcl, attributeTitle, defaultAcl } from "../manifest/attributes.ts";
+
 /**
  * Errors caused by a file being removed, replaced or truncated while rsync reads it: ENOENT, ENXIO, ENOTDIR, EISDIR,
  * EINVAL, ELOOP, ENODATA and ESTALE.
@@ -35,7 +37,7 @@ export class RsyncErrors {
     if (exitCode === 0 || (isLive && isRace && this.#permanent === "")) return undefined;
     if (exitCode === exitVanished && this.#first === "") return "files vanished in the last pass";
     const ending = exitCode < 0 ? "rsync was killed" : `rsync ended with exit code ${exitCode}`;
-    return (this.#permanent || this.#first || ending).replaceAll('"/data/', '"');
+    return reword((this.#permanent || this.#first || ending).replaceAll('"/data/', '"'));
   }
 }
 
@@ -43,4 +45,14 @@ export class RsyncErrors {
 export function progressOf(line: string): number | undefined {
   const bytes = /^\s*(\d+)\s+\d+%\s/.exec(line)?.[1];
   return bytes === undefined ? undefined : Number(bytes);
+}
+
+// An attribute that is too large fails with E2BIG, ENOSPC or ERANGE, which would read as if the disk were full.
+function reword(line: string): string {
+  if (!/ \((7|28|34)\)$/.test(line)) return line;
+  const [, file, name] = /setxattr\("(.*)","(.*)"\) failed/.exec(line) ?? [];
+  const [, aclFile, type] = /set_acl: \w+\("?(.*?)"?, ?ACL_TYPE_(\w+)\)/.exec(line) ?? [];
+  if (file === undefined && aclFile === undefined) return line;
+  const title = attributeTitle(name ?? (type === "DEFAULT" ? defaultAcl : accessAcl));
+  return `"${file ?? aclFile}" would lose its ${title}, for which the target's file system has no room; remove it, or choose a node with another file system`;
 }

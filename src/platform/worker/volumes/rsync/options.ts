@@ -1,3 +1,4 @@
+import { type FileSystem, xfsAclAliases } from "../manifest/attributes.ts";
 import { changesFile } from "./listing.ts";
 
 // Each side builds its own rsync arguments from these lists. Arguments are never accepted from the other node.
@@ -54,6 +55,20 @@ export function blockBytesFor(largestFileBytes: number): number {
 export interface ComparedFiles {
   readonly largestBytes: number;
   readonly haveHoles: boolean;
+}
+
+/**
+ * The receiver's rules for extended attributes, which rsync passes on to the sender. The sender must have none of its
+ * own: a receiver without these rules keeps an ACL on XFS only if it gets the alias too.
+ */
+export function attributeFilters(target: FileSystem): string[] {
+  // "-x" neither copies an attribute nor removes it from the copy. "-xs" applies only to the sender, and so removes it.
+  const rules = [
+    "-x system.*", // rsync's default, which any other rule disables. --acls copies the ACLs.
+    ...xfsAclAliases.map((name) => `${target === "xfs" ? "-x" : "-xs"} ${name}`),
+    ...(target === "btrfs" ? [] : ["-x btrfs.*"]),
+  ];
+  return rules.map((rule) => `--filter=${rule}`);
 }
 
 /** The arguments of the rsync that writes /data. Its "remote shell" only relays to the descriptors 3 and 4. */

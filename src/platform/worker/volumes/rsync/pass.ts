@@ -6,11 +6,12 @@ import { anySignal } from "../../../../base/async/any-signal.ts";
 import { type Clock, sleep } from "../../../../base/clock.ts";
 import { ClusterError, failedPrecondition } from "../../../../base/errors.ts";
 import { readBootId } from "../../../../base/kernel/boot-id.ts";
+import { fileSystemOf } from "../manifest/attributes.ts";
 import { checkFreeSpace, watchFreeSpace } from "./free-space.ts";
 import { Jail } from "./jail.ts";
 import { changesFile, inventoryScript, markScript, parseSize } from "./listing.ts";
 import { progressOf, RsyncErrors } from "./messages.ts";
-import { receiverArguments, transportOf } from "./options.ts";
+import { attributeFilters, receiverArguments, transportOf } from "./options.ts";
 import { runScript } from "./run-script.ts";
 import type { Sender, SendRequest } from "./sender.ts";
 import { writeTo } from "./write-to.ts";
@@ -65,7 +66,8 @@ export async function runPass(options: PassOptions): Promise<void> {
   onProgress?.(0, totalBytes);
   const changesFolder = existsSync(join(workFolder, changesFile)) ? workFolder : undefined;
   const transport = transportOf(from.isRemote, changesFolder);
-  const moreArguments = (await options.beforeRsync?.()) ?? [];
+  const filters = attributeFilters(await fileSystemOf(to));
+  const moreArguments = [...filters, ...((await options.beforeRsync?.()) ?? [])];
   await runStep(options, {
     step: "rsync",
     changesFolder,

@@ -1,7 +1,7 @@
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { ClusterError, errorMessage } from "../../../../base/errors.ts";
+import { ClusterError, errorMessage, isClusterError } from "../../../../base/errors.ts";
 import type { ReceiveOrder } from "../../../../gen/skep/ReceiveOrder.ts";
 import type { TransferReport } from "../../../../gen/skep/TransferReport.ts";
 import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
@@ -131,7 +131,7 @@ export class CopyReceiver {
   #fail({ name }: VolumeOrder, error: unknown): void {
     const err = errorMessage(error) || "it failed without a reason";
     this.#deps.log.warn({ volume: name, err }, "could not receive a volume");
-    const isFull = /no space left|ENOSPC/i.test(err);
+    const isFull = !isClusterError(error, "DATA_LOSS") && /no space left|ENOSPC/i.test(err);
     const failure = isFull ? "the disk is full" : err.slice(0, failureLengthMax);
     this.#updateReport({ isDone: false, failure });
   }

@@ -1,6 +1,7 @@
 import { withDeadline } from "../../../../base/async/deadline.ts";
 import { type Clock, sleep } from "../../../../base/clock.ts";
 import { syncFileSystemOf } from "../../../../base/kernel/sync-file-system.ts";
+import type { Logger } from "../../../../base/log.ts";
 import type { Random } from "../../../../base/random.ts";
 import type { DescribeCopyResponse } from "../../../../gen/skep/DescribeCopyResponse.ts";
 import type { ChannelPool } from "../../../../rpc/channel-pool.ts";
@@ -10,6 +11,7 @@ import { runPass } from "../rsync/pass.ts";
 import type { IncomingCopy } from "./incoming-copy.ts";
 import { describeRemote, remoteSender, sourceOf } from "./remote-sender.ts";
 import { retryWithinStage } from "./stage-retries.ts";
+import { verifyMove } from "./verify-move.ts";
 
 /** The delay between rsync passes while the move waits for another volume or for a job. */
 const passIntervalMs = 15_000;
@@ -22,29 +24,34 @@ export interface ReceiveMoveDeps {
   readonly openPeers: () => Pick<ChannelPool, "unary" | "serverStream" | "upload" | "stop">;
   readonly clock: Clock;
   readonly random: Random;
+  readonly log: Logger;
 }
 
 /** Fetches the volume's labels and creation time from the source node. */
 export async function fetchSourceMetadata(
   { command, receive, signal }: Pick<IncomingCopy, "command" | "receive" | "signal">,
   { openPeers, clock }: ReceiveMoveDeps,
-): Promise<DescribeCopyResponse> {
+): Promise<Pick<DescribeCopyResponse, "labels" | "createdAtMs">> {
   const peers = openPeers();
   const describe = () => describeRemote(sourceOf(command, receive), peers, signal);
-  return await retryWithinStage({ stage: receive.stage, signal, clock }, describe).finally(() =>
-    peers.stop(),
-  );
+  const { labels, createdAtMs } = await retryWithinStage(
+    { stage: receive.stage, signal, clock },
+    describe,
+  ).finally(() => peers.stop());
+  return { labels, createdAtMs };
 }
 
 /**
  * Runs one stage of a volume move. The copying stage syncs while the tasks still run, calls `onReady` once it has
- * converged, and repeats until aborted. The final stage copies the rest after the tasks have stopped.
+ * converged, and repeats until aborted. The final stage copies the rest after the tasks have stopped, and
+ * verifies the copy.
  */
 export async function receiveMove(
-  { command, receive, folder, workFolder, onProgress, signal }: IncomingCopy,
+  incoming: IncomingCopy,
   onReady: () => void,
   deps: ReceiveMoveDeps,
 ): Promise<void> {
+  const { command, receive, folder, workFolder, onProgress, signal } = incoming;
   const { clock, random } = deps;
   const retryOptions = { stage: receive.stage, signal, clock };
   const peers = deps.openPeers();
@@ -56,7 +63,10 @@ export async function receiveMove(
   try {
     if (receive.stage === "STAGE_FINAL") {
       await retryWithinStage(retryOptions, () => runPass({ ...pass, isLive: false }));
-      return await withDeadline(clock, syncMsMax, "writing the copy to disk", sync());
+      const synced = sync();
+      synced.catch(() => {}); // It runs during the verification, and is awaited afterwards.
+      await retryWithinStage(retryOptions, () => verifyMove(incoming, { ...deps, peers }));
+      return await withDeadline(clock, syncMsMax, "writing the copy to disk", synced);
     }
     for (const { reference, registryAuth } of receive.images) {
       await retryWithinStage(retryOptions, () =>

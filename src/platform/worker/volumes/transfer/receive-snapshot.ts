@@ -1,6 +1,8 @@
 import { mkdir } from "node:fs/promises";
 import { anySignal } from "../../../../base/async/any-signal.ts";
 import { runCommand } from "../../../../base/command.ts";
+import { ClusterError } from "../../../../base/errors.ts";
+import type { Logger } from "../../../../base/log.ts";
 import { type RestoreDeps, restoreSnapshot } from "../backups/restore-snapshot.ts";
 import { checkFreeSpace, watchFreeSpace } from "../rsync/free-space.ts";
 import type { IncomingCopy } from "./incoming-copy.ts";
@@ -10,7 +12,7 @@ const clearTimeoutMs = 30 * 60_000;
 /** Runs a restore from scratch, and aborts it before the disk fills up. */
 export async function receiveSnapshot(
   { receive, ...incoming }: IncomingCopy,
-  deps: RestoreDeps,
+  deps: RestoreDeps & { readonly log: Logger },
 ): Promise<void> {
   const { folder, workFolder } = incoming;
   await mkdir(workFolder, { recursive: true, mode: 0o700 });
@@ -21,8 +23,19 @@ export async function receiveSnapshot(
   const signal = anySignal(incoming.signal, stop.signal);
   watchFreeSpace(folder, deps.clock, signal).catch((error: unknown) => stop.abort(error));
   try {
-    await restoreSnapshot({ ...incoming, snapshotId: receive.snapshotId, signal }, deps);
+    const { loss } = await restoreSnapshot(
+      { ...incoming, snapshotId: receive.snapshotId, signal },
+      deps,
+    );
     signal.throwIfAborted();
+    if (loss === undefined) return;
+    if (receive.requiresMetadata) {
+      throw new ClusterError(
+        "DATA_LOSS",
+        `${loss}; choose a node with another file system or a newer restic; or accept that by adding --allow-metadata-loss to "skep volume restore"`,
+      );
+    }
+    deps.log.warn({ volume: incoming.command.name, loss }, "a restore has not kept all metadata");
   } catch (error) {
     throw signal.aborted ? signal.reason : error;
   } finally {

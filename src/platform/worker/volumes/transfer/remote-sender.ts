@@ -11,6 +11,8 @@ import type { ChannelPool } from "../../../../rpc/channel-pool.ts";
 import type { Sender, SendRequest } from "../rsync/sender.ts";
 
 const acceptMs = 5_000;
+/** How long the source may take for the next part of a manifest. */
+const manifestStallMs = 60_000;
 /** Requests from workers are limited to 64 KiB. */
 const uploadChunkBytesMax = 60 * 1024;
 
@@ -65,6 +67,35 @@ export function remoteSender(source: RemoteSource, deps: RemoteSenderDeps): Send
       }
     },
   };
+}
+
+/** Streams the manifest of the source node's copy, which must have `hasManifest`. Throws like `remoteSender`. */
+export async function* remoteManifest(
+  { address, ...transfer }: RemoteSource,
+  { peers, clock, random }: RemoteSenderDeps,
+  signal: AbortSignal,
+): AsyncGenerator<Buffer> {
+  const ended = new AbortController();
+  const options = { signal: anySignal(signal, ended.signal) };
+  const request = {
+    ...transfer,
+    callId: newId(random),
+    step: "SEND_MANIFEST",
+    isLast: true,
+  } as const;
+  try {
+    const chunks = peers.serverStream(address, "VolumeSource", "SendVolume", request, options);
+    for (;;) {
+      const next = await withDeadline(clock, manifestStallMs, "the list of files", chunks.next());
+      if (next.done) return;
+      yield next.value.data;
+    }
+  } catch (cause) {
+    signal.throwIfAborted();
+    throw sourceError(cause);
+  } finally {
+    ended.abort();
+  }
 }
 
 async function streamFromSource(

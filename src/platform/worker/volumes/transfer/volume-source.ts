@@ -3,7 +3,7 @@ import { must } from "../../../../base/assert.ts";
 import { anySignal } from "../../../../base/async/any-signal.ts";
 import { untilAborted } from "../../../../base/async/deadline.ts";
 import { type Clock, sleep } from "../../../../base/clock.ts";
-import { ClusterError, failedPrecondition } from "../../../../base/errors.ts";
+import { ClusterError, errorMessage, failedPrecondition } from "../../../../base/errors.ts";
 import type { DescribeCopyRequest } from "../../../../gen/skep/DescribeCopyRequest.ts";
 import type { DescribeCopyResponse } from "../../../../gen/skep/DescribeCopyResponse.ts";
 import type { SenderAnswer } from "../../../../gen/skep/SenderAnswer.ts";
@@ -17,6 +17,7 @@ import type { CallContext, MessageSink } from "../../../../rpc/call.ts";
 import type { RoleRule } from "../../../../rpc/roles.ts";
 import type { Copy } from "../../../../worker/volumes/copies/copy.ts";
 import type { VolumeAgent } from "../commands/volume-agent.ts";
+import { manifestOf } from "../manifest/manifest-thread.ts";
 import { folderSender } from "../rsync/sender.ts";
 import { writeTo } from "../rsync/write-to.ts";
 
@@ -84,7 +85,7 @@ export class VolumeSource {
 
   describe(request: DescribeCopyRequest, context: CallContext): DescribeCopyResponse {
     const { labels, sinceMs } = this.#requireCopy(this.#authorize(request, context).copyId);
-    return { labels, createdAtMs: sinceMs };
+    return { labels, createdAtMs: sinceMs, hasManifest: true };
   }
 
   async send(
@@ -182,15 +183,33 @@ export class VolumeSource {
       ]).finally(() => waited.abort());
       await write(noData);
     }
-    await folderSender(this.#requireCopy(copyId).dataPath, this.#clock, true).send({
-      step: step === "SEND_LIST" ? "list" : "rsync",
-      isLive: !isLast,
-      input,
-      write,
-      signal,
-    });
+    const { dataPath } = this.#requireCopy(copyId);
+    if (step === "SEND_MANIFEST") {
+      await sendManifest(dataPath, write, signal);
+    } else {
+      await folderSender(dataPath, this.#clock, true).send({
+        step: step === "SEND_LIST" ? "list" : "rsync",
+        isLive: !isLast,
+        input,
+        write,
+        signal,
+      });
+    }
     if (isLast && !agent.isQuiesced(copyId)) {
       throw failedPrecondition("a container has started with it");
     }
+  }
+}
+
+async function sendManifest(
+  folder: string,
+  write: (data: Buffer) => Promise<void>,
+  signal: AbortSignal,
+): Promise<void> {
+  try {
+    for await (const data of manifestOf(folder, signal)) await write(data);
+  } catch (error) {
+    signal.throwIfAborted();
+    throw failedPrecondition(`its files cannot be listed: ${errorMessage(error)}`);
   }
 }

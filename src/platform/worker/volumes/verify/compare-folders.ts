@@ -1,10 +1,13 @@
 import { createHash } from "node:crypto";
 import { constants, createReadStream, type Stats } from "node:fs";
 import { open, readdir, readlink } from "node:fs/promises";
+import { isDeepStrictEqual } from "node:util";
 import { ClusterError } from "../../../../base/errors.ts";
 import { openPathOnly } from "../../../../base/kernel/open-in-root.ts";
 import { byText } from "../../../../base/lists.ts";
+import { readXattrs } from "../../../../image/layers/linux-files.ts";
 import { ifPresent } from "../../../../worker/volumes/files.ts";
+import { isPortable } from "../manifest/attributes.ts";
 
 /** A count of paths, with the first few as examples. */
 export interface PathSummary {
@@ -29,6 +32,7 @@ export interface CompareOptions {
 /** An entry that is held open, so that a container cannot swap it for a symlink to host files. */
 interface Entry {
   readonly name: Buffer;
+  readonly fd: number;
   readonly fdPath: string;
   readonly stats: Stats;
 }
@@ -48,7 +52,7 @@ const exampleLengthMax = 100;
 /** Each level holds two file descriptors open, so deeper trees are rejected. */
 const depthMax = 500;
 
-/** Compares a restored folder with the volume, which may be in use: types, owners, modes, contents and links. */
+/** Compares a restored folder with the volume, which may be in use: types, owners, modes, attributes, contents, symlinks. */
 export async function compareFolders(
   restored: string,
   live: string,
@@ -93,6 +97,7 @@ async function compare(
     savedStats.mode === liveStats.mode &&
     savedStats.uid === liveStats.uid &&
     savedStats.gid === liveStats.gid &&
+    isDeepStrictEqual(attributesOf(saved), attributesOf(live)) &&
     (await hasSameContent(saved, live, walk));
   if (!isSame) recordDifference(position, await isUntouched(saved, live, position, walk), walk);
   else if (!areFolders) walk.result.sameFiles += 1;
@@ -124,6 +129,10 @@ async function compare(
     };
     await visit(childPath(saved), childPath(live), next, walk);
   }
+}
+
+function attributesOf({ fd }: Entry): [string, Buffer][] {
+  return [...readXattrs(fd)].filter(([name]) => isPortable(name));
 }
 
 async function hasSameContent(saved: Entry, live: Entry, { signal }: Walk): Promise<boolean> {
@@ -175,7 +184,7 @@ async function withOpenEntry<T>(
   const file = await ifPresent(open(name, openPathOnly | constants.O_NOFOLLOW));
   try {
     return await use(
-      file && { name, fdPath: `/proc/self/fd/${file.fd}`, stats: await file.stat() },
+      file && { name, fd: file.fd, fdPath: `/proc/self/fd/${file.fd}`, stats: await file.stat() },
     );
   } finally {
     await file?.close();

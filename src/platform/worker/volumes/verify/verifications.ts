@@ -112,7 +112,10 @@ export class Verifications implements VolumePart {
       signal,
       onProgress: () => {},
     };
-    const { timeMs } = await restoreSnapshot(request, this.#deps).finally(() => restored.abort());
+    const { timeMs, loss } = await restoreSnapshot(request, this.#deps).finally(() =>
+      restored.abort(),
+    );
+    if (loss !== undefined) throw new ClusterError("DATA_LOSS", loss);
     const copy = this.#deps.copies.activeCopy(command.name);
     if (copy === undefined) throw new ClusterError("ABORTED", "its data was removed meanwhile");
     return await compareFolders(folder, copy.dataPath, {

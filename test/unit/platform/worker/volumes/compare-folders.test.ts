@@ -30,6 +30,11 @@ describe("a restored folder beside its volume", () => {
     ["is wrong without a file", `rm saved/d/f; ${quietly("saved/d")}`, { same: 3, wrong: ["d/f"] }],
     ["is wrong with another mode", "chmod 777 saved/d", { same: 4, wrong: ["d"] }],
     [
+      "is wrong without an ACL",
+      "chmod 644 */d/f; setfacl -m u:5:r live/d/f",
+      { same: 3, wrong: ["d/f"] },
+    ],
+    [
       "is not wrong if a later write has kept the date",
       `echo two > live/d/f; ${quietly("live/d/f")}`,
       { same: 3, changed: ["d/f"] },

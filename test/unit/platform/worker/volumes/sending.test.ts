@@ -30,7 +30,7 @@ const source = new VolumeSource(agent, new FakeClock());
 const caller = (nodeId: string) => partOf<CallContext>({ peer: { nodeId } });
 const [request, record] = [
   { volumeId: "data", transferId: "t" },
-  { labels: {}, createdAtMs: 7 },
+  { labels: {}, createdAtMs: 7, hasManifest: true },
 ];
 const denied = refused(/no order to send this volume/);
 
