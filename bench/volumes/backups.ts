@@ -7,6 +7,7 @@ import type { BackupStatusJson } from "../../src/api/wire/volume-backup.ts";
 import { runCommand } from "../../src/base/command.ts";
 import { BackedUpPostgres } from "../../test/app/backed-up-postgres.ts";
 import { getJson, TestCluster } from "../../test/support/cluster/test-cluster.ts";
+import { cpuSecondsOf, megabytesOf, print } from "./figures.ts";
 import { addHistory } from "./snapshot-history.ts";
 
 const megabytes = Number(process.argv[2] ?? 5_000);
@@ -88,21 +89,6 @@ async function measureLeader(title: string, work: () => Promise<unknown>): Promi
   print(title, { cpuSeconds, longestStallMs, skepdMiB: Number(residentKiB) / 1024 });
 }
 
-// The kernel adds the CPU time of ended children to that of their parent.
-async function cpuSecondsOf(
-  pid: number | undefined,
-  work: () => Promise<unknown>,
-): Promise<number> {
-  const ticks = () =>
-    readFileSync(`/proc/${pid}/stat`, "utf8")
-      .split(" ")
-      .slice(13, 17)
-      .reduce((sum, field) => sum + Number(field), 0);
-  const before = ticks();
-  await work();
-  return (ticks() - before) / 100;
-}
-
 async function restic(repository: string, ...args: string[]): Promise<string> {
   const flags = [
     "-q",
@@ -114,15 +100,4 @@ async function restic(repository: string, ...args: string[]): Promise<string> {
     db.at("cache"),
   ];
   return (await runCommand("restic", [...flags, ...args], { timeoutMs })).stdout;
-}
-
-async function megabytesOf(folder: string): Promise<number> {
-  return (
-    Number.parseInt((await runCommand("du", ["-sB1", folder], { timeoutMs })).stdout, 10) / 1e6
-  );
-}
-
-function print(title: string, figures: Readonly<Record<string, number>>): void {
-  const cells = Object.entries(figures).map(([name, value]) => `${name} ${value.toFixed(1)}`);
-  process.stdout.write(`${title}: ${cells.join(", ")}\n`);
 }

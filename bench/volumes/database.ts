@@ -1,14 +1,13 @@
-import { chmodSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { loadavg } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
-import { must } from "../../src/base/assert.ts";
 import { runCommand } from "../../src/base/command.ts";
 import { loadShopImages } from "../../test/app/shop-images.ts";
 import { nodeIdOf } from "../../test/support/cluster/test-cluster.ts";
 import { limitRate } from "../../test/support/images/image-hosts.ts";
 import { until } from "../../test/support/until.ts";
 import { type BenchHosts, createVolume, secondsOf, withHosts } from "./hosts.ts";
+import { completionsOf, longestGap, startLoad } from "./pgbench.ts";
 
 // Backs up and moves a PostgreSQL under pgbench, and compares the move with a whole copy by plain rsync over the same
 // link. The result is the longest time without a completed transaction. Argument: pgbench's scale; 65 makes 1 GB.
@@ -17,8 +16,6 @@ const scale = Number(process.argv[2] ?? 65);
 const megabitsPerSecond = 200;
 const moveSecondsMax = 15;
 const pauseSecondsMax = 3;
-/** pgbench writes its log when it ends, so it runs for so long at a time. */
-const roundSeconds = 3;
 const timeoutMs = 900_000;
 
 // pgbench's own rows are mostly blanks, which a move would compress to nothing.
@@ -32,10 +29,6 @@ psql -qU shop -c "INSERT INTO pgbench_branches SELECT n, 0 FROM generate_series(
 pgbench -U shop -qi -I vp shop
 psql -qU shop -c CHECKPOINT -c "ALTER SYSTEM RESET max_wal_size" -c "SELECT pg_reload_conf()"`;
 
-const load = `cd /logs; while :; do
-  PGPASSWORD=bench PGCONNECT_TIMEOUT=2 pgbench -h db -U shop -nl -c 2 -R 100 -T ${roundSeconds} shop >/dev/null 2>&1 || sleep 0.1
-done`;
-
 await withHosts(async (hosts) => {
   const { cluster, target, skep } = hosts;
   const logs = join(cluster.first.host.stateDir, "logs");
@@ -44,7 +37,7 @@ await withHosts(async (hosts) => {
   for (const { host } of cluster.daemons) await limitRate(host, megabitsPerSecond);
   const peerSeconds = await copyWhole(hosts, folder);
   await runCommand("sync", [], { timeoutMs });
-  await startLoad(hosts, logs);
+  await startLoad(skep, { logs, network: "back", password: "bench" });
   const backup = await longestGap(logs, () => skep("volume", "backup", "data"));
   const move = await longestGap(logs, async () => {
     await skep("volume", "move", "data", await nodeIdOf(target));
@@ -92,14 +85,6 @@ function inDatabase({ skep }: BenchHosts, script: string): Promise<string> {
   return skep("service", "exec", "db", "sh", "-c", script);
 }
 
-async function startLoad({ skep }: BenchHosts, logs: string): Promise<void> {
-  mkdirSync(logs);
-  chmodSync(logs, 0o777);
-  const flags = `--name load --network back --constraint node.role==manager --mount type=bind,source=${logs},target=/logs`;
-  await skep("service", "create", "-d", ...flags.split(" "), "shop-db:1", "sh", "-c", load);
-  await until("transactions", 60_000, () => completionsOf(logs).length > 1_000, 500);
-}
-
 /** What a user without moves would wait for: the whole folder, sent to an rsync daemon. */
 async function copyWhole({ source, target }: BenchHosts, folder: string): Promise<number> {
   const [config, copy] = [
@@ -127,24 +112,4 @@ async function copyWhole({ source, target }: BenchHosts, folder: string): Promis
   } finally {
     server.kill();
   }
-}
-
-async function longestGap(logs: string, work: () => Promise<unknown>) {
-  const from = Date.now() / 1000;
-  const seconds = await secondsOf(work);
-  const to = Date.now() / 1000;
-  await sleep(roundSeconds * 1000);
-  await until("later transactions", 60_000, () => completionsOf(logs).some((at) => at > to), 500);
-  const times = completionsOf(logs);
-  const gaps = times.map((at, index) => (at > from ? at - (times[index - 1] ?? at) : 0));
-  return { seconds, gap: gaps.reduce((a, b) => Math.max(a, b), 0) };
-}
-
-/** When each transaction was completed, in seconds and in order. The last line of a log may be cut off. */
-function completionsOf(logs: string): number[] {
-  return readdirSync(logs)
-    .flatMap((name) => readFileSync(join(logs, name), "utf8").split("\n").slice(0, -1))
-    .map((line) => line.split(" ").map(Number))
-    .map((fields) => must(fields[4], "the seconds") + must(fields[5], "the microseconds") / 1e6)
-    .sort((a, b) => a - b);
 }

@@ -43,12 +43,13 @@ describe("the backups of PostgreSQL with keep: daily=7 weekly=4", function () {
     assert.equal(await db.sql("SELECT count(*) FROM orders"), "1000");
   });
 
-  it("read all files after a restore, and after a crash of the daemon", async () => {
-    assert.equal(await parentOf(await db.backUp()), undefined);
+  it("read all files after a restore, but not after a crash of the daemon", async () => {
+    const afterRestore = await db.backUp();
+    assert.equal(await parentOf(afterRestore), undefined);
     await cluster.first.stop("SIGKILL");
     await cluster.first.start();
     await db.ready();
-    assert.equal(await parentOf(await db.backUp()), undefined);
+    assert.equal(await parentOf(await db.backUp()), afterRestore);
   });
 
   it("leave nothing on the node when the volume's data is given up", async () => {

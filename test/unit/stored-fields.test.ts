@@ -17,6 +17,8 @@ type Rule = { readonly feature: Feature } | { readonly ifLost: string };
 const rules: Record<string, Rule> = {
   "AgreedTime.forwardStep": { ifLost: "a step of all clocks is accepted at once, as with 0.7.0" },
   "StoreEntry.clockReset": { feature: "clock-reset" },
+  "BackupReport.pauseMs": { ifLost: "the backup is retried with a whole pause, as with 0.7.0" },
+  "VolumeBackups.pausedMs": { ifLost: "the backup is retried with a whole pause, as with 0.7.0" },
   "Cluster.frequentElections": { ifLost: "the problem is shown again after further elections" },
   "Cluster.problemTimes": { ifLost: "the problems count as new" },
   "Cluster.silences": { ifLost: "the silenced problems send alerts" },

@@ -70,9 +70,12 @@ export function nextBackupMs(labels: Labels, afterMs: number): number | undefine
   return cron === off ? undefined : nextCronTimeMs(cron, zone, afterMs);
 }
 
-/** For how long a backup may freeze the volume's containers. */
-export function maxPauseMsOf(labels: Labels): number {
-  return readPauseMs(labels[backupLabels.maxPause] ?? "") ?? pauseMs.default;
+/** For how long a backup of these volumes may freeze their containers. The default applies only if none has a limit. */
+export function maxPauseMsOf(...labelSets: readonly Labels[]): number {
+  const limits = labelSets.flatMap(
+    (labels) => readPauseMs(labels[backupLabels.maxPause] ?? "") ?? [],
+  );
+  return limits.length === 0 ? pauseMs.default : Math.max(...limits);
 }
 
 function isCronSchedule(text: string): boolean {

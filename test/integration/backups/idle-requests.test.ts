@@ -140,9 +140,16 @@ async function backUpVolume(id: string, restic: Restic, keep = "1"): Promise<voi
   const command = () => ({ id, copyId: id, maxPauseMs: minuteMs, keep, parentSnapshotId });
   const copies = { root: folder, activeCopy: () => copy, hold: () => () => {} };
   const deps = { restic, random, copies, clock: programClock, log: silentLogger };
-  baselines ??= new Baselines(deps);
+  baselines ??= new Baselines({ ...deps, signal });
   const [result = null] = await backUp(
-    { members: [{ volume: copy, command }], access: access(), onProgress: () => {}, signal },
+    {
+      members: [{ volume: copy, command }],
+      access: access(),
+      onProgress: () => {},
+      awaitTurn: async () => false,
+      pause: { totalMs: 0 },
+      signal,
+    },
     {
       ...deps,
       baselines,

@@ -1,187 +1,57 @@
 import assert from "node:assert/strict";
-import { execFileSync, spawn } from "node:child_process";
-import { createHash } from "node:crypto";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { rmSync } from "node:fs";
 import { must } from "../../../src/base/assert.ts";
-import { systemClock as clock } from "../../../src/base/clock.ts";
-import { silentLogger as log } from "../../../src/base/log.ts";
-import { systemRandom as random } from "../../../src/base/random.ts";
-import { Restic } from "../../../src/base/restic/restic.ts";
-import { SnapshotCache } from "../../../src/base/restic/snapshot-cache.ts";
-import type { RepositoryAccess } from "../../../src/gen/skep/RepositoryAccess.ts";
 import { backupsAmong } from "../../../src/model/backups/backup-series.ts";
-import { backUp } from "../../../src/platform/worker/volumes/backups/back-up.ts";
-import { Baselines } from "../../../src/platform/worker/volumes/backups/baselines.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { condaProgram } from "../../support/programs/conda-program.ts";
-import { until } from "../../support/until.ts";
-import { describeFiles, makeAwkwardFiles } from "../../support/volumes/awkward-files.ts";
-import { cheapKey } from "../../support/volumes/cheap-key.ts";
+import { BackupNode, call } from "../../support/volumes/backup-node.ts";
+import { canMount } from "../../support/volumes/loop-file-system.ts";
 import { packsOf } from "../../support/volumes/repository-damage.ts";
 
-const call = { signal: new AbortController().signal };
-const none = Buffer.alloc(0);
 const swapFolders = "mv a c; mv b a; mv c b";
 const mapWriter = `
 import mmap, os, sys
 page = mmap.mmap(os.open("large", os.O_RDWR), 4096)
 for line in sys.stdin: page[:16] = os.urandom(16); print(flush=True)`;
 
-class RecordingRestic extends Restic {
-  /** How many files the last snapshot of a folder took from its parent. */
-  reused = 0;
-
-  override async backup(...args: Parameters<Restic["backup"]>): ReturnType<Restic["backup"]> {
-    const result = await super.backup(...args);
-    if ("folder" in args[1].source) this.reused = result.unmodifiedFiles;
-    return result;
-  }
-}
-
-let root: string;
-let access: RepositoryAccess;
-let restic: RecordingRestic;
-let baselines: Baselines;
-let parentSnapshotId = "";
-const at = (path: string) => join(root, path);
-const shell = (script: string) =>
-  execFileSync("sh", ["-ec", script], { cwd: at("disk/data"), encoding: "utf8" });
-const copies = () => ({
-  root: at("disk"),
-  hold: () => () => {},
-  activeCopy: () =>
-    ({
-      id: "copy",
-      name: "data",
-      dataPath: at("disk/data"),
-      state: "COPY_ACTIVE",
-      labels: {},
-      isEmpty: false,
-      isSealed: false,
-      sinceMs: 0,
-    }) as const,
-});
-
-/** Files that have changed in the last three seconds are always copied again, which would hide a missed change. */
-function settle(): Promise<unknown> {
-  return until(
-    "no recent change",
-    30_000,
-    () => shell("find . -newerct '3 seconds ago' -printf x") === "",
-    500,
-  );
-}
-
-async function createRepository(): Promise<void> {
-  rmSync(at("repository"), { recursive: true, force: true });
-  await restic.open(access, call);
-  const file = at(`repository/keys/${readdirSync(at("repository/keys"))[0]}`);
-  const key = cheapKey(readFileSync(file), Buffer.from(access.password));
-  writeFileSync(at(`repository/keys/${createHash("sha256").update(key).digest("hex")}`), key);
-  rmSync(file);
-}
-
-/** Makes a backup, and checks that it restores the volume as it was in the pause. Returns the number of reused files. */
-async function backUpAndCompare({ beforePause = "", afterPause = "" } = {}): Promise<number> {
-  let frozen: string[] = [];
-  const whileFrozen = async (
-    _names: unknown,
-    _limits: unknown,
-    work: (signal: AbortSignal) => Promise<void>,
-  ) => {
-    shell(beforePause);
-    frozen = describeFiles(at("disk/data"));
-    await work(call.signal);
-    shell(afterPause);
-    return 0;
-  };
-  const command = () => ({
-    id: "run",
-    copyId: "copy",
-    maxPauseMs: 60_000,
-    keep: "",
-    parentSnapshotId,
-  });
-  const [result] = await backUp(
-    {
-      members: [{ volume: { id: "data", name: "data" }, command }],
-      access,
-      onProgress: () => {},
-      ...call,
-    },
-    {
-      restic,
-      baselines,
-      clock,
-      random,
-      log,
-      copies: copies(),
-      snapshotCache: new SnapshotCache(),
-      freezer: { whileFrozen },
-    },
-  );
-  parentSnapshotId = must(result, "a result").snapshotId;
-  await restic.restore(access, { snapshotId: parentSnapshotId, target: at("restored") }, call);
-  assert.deepEqual(describeFiles(at("restored/_data")), frozen);
-  execFileSync("rm", ["-rf", at("restored")]);
-  return restic.reused;
-}
-
-function prepareVolume(mkfs: string): void {
-  execFileSync(
-    "sh",
-    ["-ec", `truncate -s 320M image; ${mkfs} -q image; mount -o loop,X-mount.mkdir image disk`],
-    { cwd: root },
-  );
-  mkdirSync(at("disk/data"));
-  makeAwkwardFiles(at("disk/data"));
-  // restic saves no sockets, and 0.14 restores no holes.
-  shell("rm socket holes; head -c 4M /dev/urandom > large; touch empty");
-  shell("mkdir a b; echo a > a/file; echo b > b/file; touch -r a/file b/file");
-}
-
 const setups = [
-  ["this host's restic on ext4", async () => "restic", "mkfs.ext4"],
-  ["restic 0.18 on XFS", () => condaProgram("restic=0.18.1", "restic"), "mkfs.xfs"],
+  ["this host's restic", async () => "restic", "ext4"],
+  ["restic 0.18", () => condaProgram("restic=0.18.1", "restic"), "xfs"],
+  ["this host's restic", async () => "restic", "btrfs"],
 ] as const;
 
+let node: BackupNode;
+
 // Each case continues with what the one before has left.
-for (const [title, findRestic, mkfs] of setups) {
-  describe(`an incremental backup with ${title}`, function () {
+for (const [title, findRestic, kind] of setups) {
+  describe(`an incremental backup with ${title} on ${kind}`, function () {
     this.timeout(300_000);
     let network: TestNetwork | undefined;
 
     before(async function () {
       const program = await findRestic();
-      if (program === undefined) return this.skip();
+      if (program === undefined || !canMount(kind)) return this.skip();
       network = await createHosts(1);
-      root = must(network.hosts[0], "a host").stateDir;
-      prepareVolume(mkfs);
-      access = {
-        ...{ location: at("repository"), repositoryId: "", password: Buffer.from("password") },
-        ...{ s3AccessKey: none, s3SecretKey: none, s3Region: "", s3Ca: none },
-        ...{ sftpKey: none, sftpHostKeys: [], keyId: "", host: "swarm", earlierHosts: [] },
-      };
-      restic = new RecordingRestic({ folder: at("restic"), program }, { clock, random });
-      baselines = new Baselines({ copies: copies(), clock, log });
-      await createRepository();
-      await settle();
-      assert.equal(await backUpAndCompare(), 0);
+      node = new BackupNode(must(network.hosts[0], "a host"), kind, program);
+      await node.createRepository();
+      await node.settle();
+      assert.equal(await node.backUpAndCompare(), 0);
     });
     after(() => network?.destroy());
     describeChanges();
+    describeInterruptions();
     describeFaults();
   });
 }
 
 function describeChanges(): void {
-  it("reuses all files with one name, retains no content, and records the whole size", async () => {
-    assert.equal(await backUpAndCompare(), shell("find . -type f -links 1 -printf x").length);
-    assert.ok(Number.parseInt(shell("du -sk ../.backup-baselines"), 10) < 200);
+  it("reuses all files, retains no content, and records the whole size", async () => {
+    assert.equal(await node.backUpAndCompare(), node.fileCount());
+    assert.ok(node.scratchKiB() < 200);
     const last = must(
-      backupsAmong(await restic.snapshots(access, [], call), access).at(-1),
+      backupsAmong(await node.restic.snapshots(node.access, [], call), node.access).at(-1),
       "a backup",
     );
     assert.ok(Math.min(last.diskBytes, last.sizeBytes) > 4 * 2 ** 20);
@@ -191,36 +61,37 @@ function describeChanges(): void {
     "content with the same size and mtime":
       "echo c > a/file; touch -r b/file a/file; touch -r one t; printf LINKED > one; touch -r t one",
     "renames, links and modes": "mv large moved; mv deep deeper; ln owned second; chmod 600 shared",
+    "a renamed folder with a name of a linked file": "mv deeper/er deeper/est",
     "removals and other types":
       "mv moved large; rm second empty; mkdir empty; rm -r deeper; echo > deeper",
   };
   for (const [name, script] of Object.entries(changes)) {
     it(`sees ${name}`, async () => {
-      shell(script);
-      await settle();
-      assert.ok((await backUpAndCompare()) > 0);
+      node.shell(script);
+      await node.settle();
+      assert.ok((await node.backUpAndCompare()) > 0);
     });
   }
 
   it("sees folders that are swapped only during the pause, and no later write", async () => {
     assert.ok(
-      (await backUpAndCompare({
+      (await node.backUpAndCompare({
         beforePause: swapFolders,
         afterPause: `${swapFolders}; echo >> large`,
       })) > 0,
     );
-    assert.ok((await backUpAndCompare()) > 0);
+    assert.ok((await node.backUpAndCompare()) > 0);
   });
 
   it("sees repeated writes to one mapped page", async () => {
-    const writer = spawn("python3", ["-c", mapWriter], { cwd: at("disk/data") });
+    const writer = spawn("python3", ["-c", mapWriter], { cwd: node.at("disk/data") });
     const ended = once(writer, "exit");
     try {
       for (let round = 0; round < 2; round += 1) {
         writer.stdin.write("\n");
         await once(writer.stdout, "data");
-        await settle();
-        assert.ok((await backUpAndCompare()) > 0);
+        await node.settle();
+        assert.ok((await node.backUpAndCompare()) > 0);
       }
     } finally {
       writer.stdin.end();
@@ -229,27 +100,60 @@ function describeChanges(): void {
   });
 }
 
+function describeInterruptions(): void {
+  it("reuses all files after a restart", async () => {
+    await node.backUpAndCompare();
+    await node.restart();
+    assert.equal(await node.backUpAndCompare(), node.fileCount());
+  });
+
+  it("frees the copies of a failed backup, and reuses the other files next time", async () => {
+    node.shell("echo >> large; echo >> one; ln one another");
+    await assert.rejects(node.backUpAndCompare({ afterPause: "exit 1" }));
+    assert.ok(node.scratchKiB() < 200);
+    assert.equal(await node.backUpAndCompare(), node.fileCount() - 3);
+  });
+
+  it("does the same with the copies that a crash has left", async () => {
+    await node.settle();
+    await node.backUpAndCompare();
+    node.shell("touch -r large t; printf crash 1<> large; touch -r t large; rm t");
+    await node.settle();
+    await assert.rejects(
+      node.backUpAndCompare({ beforeUpload: "mv ../.backup/copy ../crashed; exit 1" }),
+    );
+    node.shell("mv ../crashed ../.backup/copy");
+    await node.restart();
+    assert.ok(node.scratchKiB() < 200);
+    assert.equal(await node.backUpAndCompare(), node.fileCount() - 1);
+  });
+}
+
 function describeFaults(): void {
   const faults: Record<string, () => unknown> = {
-    "the parent was removed": () => restic.forget(access, [parentSnapshotId], call),
-    "the repository was replaced": createRepository,
+    "the parent was removed": () => node.restic.forget(node.access, [node.lastBackupId], call),
+    "the repository was replaced": () => node.createRepository(),
     "the repository has lost data": () => {
-      rmSync(must(packsOf(access.location)[0], "a pack"));
-      return restic.maintenance.rebuildIndex(access, call);
+      rmSync(must(packsOf(node.access.location)[0], "a pack"));
+      return node.restic.maintenance.rebuildIndex(node.access, call);
     },
     "restic has saved a placeholder's zeros": () =>
-      shell(`cd ../.backup-baselines/*; cp -a _data/large new; mv new _data/large
+      node.shell(`cd ../.backup-baselines/*; cp -a _data/large new; mv new _data/large
         ln _data/large passes/pins/$(stat -c %i _data/large); find passes/pins -type f -printf '%f\\0' | LC_ALL=C sort -z > passes/pinned`),
+    "the host has booted again": () => {
+      node.shell(`sed -i 's/"bootId":"/&x/' ../.backup-baselines/copy/baseline.json`);
+      return node.restart();
+    },
     "a full disk has taken the placeholders' space": async () => {
-      shell("fallocate -l $(($(df -k --output=avail . | tail -1) - 20000))K ../filler");
-      await baselines.sweep();
-      assert.equal(shell("rm ../filler; ls ../.backup-baselines"), "");
+      node.shell("fallocate -l $(($(df -k --output=avail . | tail -1) - 8000))K ../filler");
+      await node.baselines.sweep();
+      assert.equal(node.shell("rm ../filler; ls ../.backup-baselines"), "");
     },
   };
   for (const [name, cause] of Object.entries(faults)) {
     it(`reads everything after ${name}`, async () => {
       await cause();
-      assert.equal(await backUpAndCompare(), 0);
+      assert.equal(await node.backUpAndCompare(), 0);
     });
   }
 }

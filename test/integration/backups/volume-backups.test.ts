@@ -172,7 +172,7 @@ describe("backups of volumes", function () {
     assert.deepEqual(await site.backups(), before);
   });
 
-  it("refuses a backup without room for its copy, and leaves the disk as it was", async () => {
+  it("refuses a backup without room for the files that change, and leaves the disk as it was", async () => {
     const big = site.dataOf(site.small, "big");
     await tryCommand("fallocate", ["-l", "40M", big]);
     await refused(/needs .* for a copy beside the volume, but only/, "backup", "data");

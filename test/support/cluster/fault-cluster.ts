@@ -4,7 +4,12 @@ import { randomBytes } from "node:crypto";
 import { existsSync, readdirSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { until } from "../until.ts";
-import { backupEnded, backupStatusOf, frozenCheck } from "../volumes/backup-cluster.ts";
+import {
+  backupEnded,
+  backupStatusOf,
+  frozenCheck,
+  hasScratchCopy,
+} from "../volumes/backup-cluster.ts";
 import { dataOf, MovingService, volumesOf } from "../volumes/moving-service.ts";
 import { startSftp } from "../volumes/repositories.ts";
 import { scriptImage } from "./script-service.ts";
@@ -115,7 +120,7 @@ export class FaultCluster {
   async backupHeldIn(step: (typeof backupSteps)[number]): Promise<Held> {
     const { source, target } = await this.db.ends();
     let isFrozen = () => false;
-    const hasCopy = () => existsSync(join(volumesOf(source), ".backup/0/_data"));
+    const hasCopy = () => hasScratchCopy(source);
     const phase = async () => (await backupStatusOf(this.db.manager))?.Running?.Phase;
     const isInStep = {
       "first pass": async () => hasCopy() && !isFrozen() && (await phase()) === "copying",

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ClusterVolumeJson } from "../../../src/api/wire/cluster-volume.ts";
 import type { BackupStatusJson, VolumeBackupJson } from "../../../src/api/wire/volume-backup.ts";
@@ -122,15 +122,20 @@ export function backupStatusOf(manager: TestDaemon): Promise<BackupStatusJson | 
   return getJson<BackupStatusJson>(manager, "/swarm/volumes/data/backup").catch(() => undefined);
 }
 
+/** Whether a backup has a scratch folder on the node. */
+export function hasScratchCopy({ host }: TestDaemon): boolean {
+  const scratch = join(host.stateDir, "d/volumes/.backup");
+  return existsSync(scratch) && readdirSync(scratch).length > 0;
+}
+
 /** Waits until no backup of "data" is pending, and the node has no copy of one left. */
 export async function backupEnded(
   manager: TestDaemon,
   node: TestDaemon,
 ): Promise<BackupStatusJson> {
-  const scratch = join(node.host.stateDir, "d/volumes/.backup");
   const check = async () => {
     const status = await backupStatusOf(manager);
-    return status?.Pending.length === 0 && !existsSync(scratch) && status;
+    return status?.Pending.length === 0 && !hasScratchCopy(node) && status;
   };
   return await until("the backup has ended", 120_000, check, 200);
 }

@@ -14,6 +14,7 @@ import type { StoreView } from "../../../../store/store-view.ts";
 import { noRepositoryText } from "../repository/no-repository.ts";
 import type { TransferContext } from "../volumes/start-transfer.ts";
 import { backupBlocker } from "./backup-blocker.ts";
+import { mayRetry } from "./pause-budget.ts";
 import { isScheduleSuspended, markIfUnused } from "./suspended-schedule.ts";
 
 /** Exponential backoff for retrying a scheduled backup. */
@@ -49,7 +50,15 @@ export function planBackup(
   // A user's request for a volume without data fails at once, instead of waiting indefinitely.
   const mayWait = !isRequested || volume.home !== null;
   if (blocker?.isTransient && mayWait) return undefined;
-  const tried = { ...backups, requestedId: "", triedAt: toTimestamp(nowMs) };
+  const isRetry =
+    !isRequested && nowMs < (nextBackupMs(volume.labels, timestampMs(backups.triedAt)) ?? Infinity);
+  const { pausedMs, ...rest } = backups;
+  const tried = {
+    ...rest,
+    ...(isRetry && pausedMs && { pausedMs }),
+    requestedId: "",
+    triedAt: toTimestamp(nowMs),
+  };
   if (blocker !== undefined) return withFailure(tried, blocker.reason, nowMs);
   return {
     ...tried,
@@ -65,7 +74,7 @@ export function newBackupRun({ home }: Volume, id: string): BackupRun {
 
 /** When the next backup is due. Several missed schedule times result in a single backup. */
 export function backupDueMsOf(
-  view: Pick<StoreView, "cluster">,
+  view: StoreView,
   volume: Volume,
   nowMs = Infinity,
 ): number | undefined {
@@ -78,9 +87,11 @@ export function backupDueMsOf(
   if (Math.max(sinceMs, timestampMs(failedAt)) > nowMs + 2 * clockToleranceMs) return nowMs;
   const immediately = Math.min(sinceMs, nowMs);
   if (failures > 0) {
+    const nextMs = nextBackupMs(labels, sinceMs);
+    if (!mayRetry(view, volume)) return nextMs;
     if (failedAt === null) return immediately; // The backoff was cleared.
     const retryAtMs = timestampMs(failedAt) + backoffMs(retries, failures);
-    return Math.min(nextBackupMs(labels, sinceMs) ?? Infinity, retryAtMs);
+    return Math.min(nextMs ?? Infinity, retryAtMs);
   }
   if (missing) return immediately; // The repository has lost the last backup.
   // An invalid schedule counts as due, so that the backup fails and the error becomes visible.
@@ -112,7 +123,11 @@ function advanceRun(
   if (report?.result) return withSuccess(volume, report.result, nowMs);
   if (node === undefined) return withFailure(ended, "its node was removed from the swarm", nowMs);
   const host = hostnameOf(node);
-  if (report?.failure) return withFailure(ended, `node ${host}: ${report.failure}`, nowMs);
+  if (report?.failure) {
+    const pausedMs = (ended.pausedMs ?? 0) + (report.pauseMs ?? 0);
+    const spent = { ...ended, ...(pausedMs > 0 && { pausedMs }) };
+    return withFailure(spent, `node ${host}: ${report.failure}`, nowMs);
+  }
   if (isDown(node) || !inventoryOf(node))
     return withFailure(ended, `node ${host} went down`, nowMs);
   if (!view.cluster()?.repository) return withFailure(ended, noRepositoryText, nowMs);
@@ -134,7 +149,7 @@ function withSuccess(
   result: BackupResult,
   nowMs: number,
 ): VolumeBackups {
-  const { missing, expiry, run, ...rest } = backups ?? noBackups;
+  const { missing, expiry, run, pausedMs: _pausedMs, ...rest } = backups ?? noBackups;
   return {
     ...rest,
     run: null,

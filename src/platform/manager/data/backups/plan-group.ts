@@ -28,7 +28,7 @@ export function planBackupGroup(
     const requestedId = before.requestedId || before.run.id;
     return [{ ...volume, backups: { ...before, run: null, requestedId } }];
   }
-  const { run, triedAt } = backups;
+  const { run, triedAt, pausedMs } = backups;
   const others = run === null ? [] : companionsOf(view, volume, run);
   if (run === null || others.length === 0) return [{ ...volume, backups }];
   for (const other of others) {
@@ -40,10 +40,11 @@ export function planBackupGroup(
   }
   const group = { id: context.newId(), volumeIds: [volume, ...others].map(({ id }) => id) };
   const join = (other: Volume): Volume => {
-    const otherBackups = other.backups ?? noBackups;
+    const { pausedMs: _own, ...otherBackups } = other.backups ?? noBackups;
     const id = otherBackups.requestedId || context.newId();
     const joined = { ...newBackupRun(other, id), ...markIfUnused(view, other), group };
-    return { ...other, backups: { ...otherBackups, requestedId: "", triedAt, run: joined } };
+    const shared = { triedAt, ...(pausedMs && { pausedMs }) };
+    return { ...other, backups: { ...otherBackups, requestedId: "", ...shared, run: joined } };
   };
   return [{ ...volume, backups: { ...backups, run: { ...run, group } } }, ...others.map(join)];
 }

@@ -2,11 +2,11 @@ import { volumeSettingsIn } from "../../../../api/syntax/volume-labels.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
 import { clockAheadMs, confirmedMs } from "../../../../model/agreed-time.ts";
-import { maxPauseMsOf } from "../../../../model/backups/backup-labels.ts";
 import { isFixedCount, parseRetention } from "../../../../model/backups/retention.ts";
 import { hasFeature } from "../../../../model/features/features.ts";
 import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { remainingPauseMs } from "../backups/pause-budget.ts";
 import { repositoryAccess } from "../repository/access.ts";
 
 /** The backup fields of a node's volume command. Only a node that must run restic gets the repository credentials. */
@@ -15,7 +15,7 @@ export function backupCommandFor(
   volume: Volume,
   nodeId: string,
 ): Pick<VolumeOrder, "backup" | "repository" | "verify"> {
-  const { backups, transfer, labels } = volume;
+  const { backups, transfer } = volume;
   const run = backups?.run?.nodeId === nodeId ? backups.run : null;
   const restore = transfer?.kind === "TRANSFER_RESTORE" ? transfer : null;
   const verify = backups?.verification?.run?.nodeId === nodeId ? backups.verification.run : null;
@@ -25,7 +25,7 @@ export function backupCommandFor(
     backup: run && {
       id: run.id,
       copyId: run.copyId,
-      maxPauseMs: maxPauseMsOf(labels),
+      maxPauseMs: remainingPauseMs(view, volume),
       keep: retentionRuleForNode(view, volume, nodeId),
       dataId: run.dataId ?? "",
       stack: declaredOwnerOf(volume),

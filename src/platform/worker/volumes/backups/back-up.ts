@@ -1,134 +1,89 @@
-import { join } from "node:path";
-import type { Clock } from "../../../../base/clock.ts";
-import { ClusterError } from "../../../../base/errors.ts";
-import { newId } from "../../../../base/ids.ts";
+import { statfs } from "node:fs/promises";
+import { anySignal } from "../../../../base/async/any-signal.ts";
+import { ClusterError, isClusterError } from "../../../../base/errors.ts";
 import type { Logger } from "../../../../base/log.ts";
-import type { Random } from "../../../../base/random.ts";
-import type { Snapshot } from "../../../../base/restic/output.ts";
 import type { Restic } from "../../../../base/restic/restic.ts";
 import type { SnapshotCache } from "../../../../base/restic/snapshot-cache.ts";
 import type { BackupResult } from "../../../../gen/skep/BackupResult.ts";
 import { toTimestamp } from "../../../../model/time.ts";
-import type { VolumeFreezer } from "../../../../runtime/freezer/volume-freezer.ts";
-import type { Copies } from "../../../../worker/volumes/copies/copies.ts";
-import type { BackupJob, BackupMember, StagedMember } from "./backup-job.ts";
+import { backupReserveOf, watchFreeSpace } from "../rsync/free-space.ts";
+import { type AttemptDeps, attemptBackup, type SavedVolumes } from "./attempt.ts";
+import { type BackupJob, forgetWaitMs } from "./backup-job.ts";
 import type { Baselines } from "./baselines.ts";
-import { listEarlierSnapshots } from "./earlier-snapshots.ts";
 import { expire } from "./expire.ts";
-import { createPointInTimeCopy } from "./point-in-time-copy.ts";
-import { FullBackupNeeded, removeScratch, scratchOf } from "./scratch.ts";
-import { uploadCopies } from "./upload.ts";
+import { spaceAdvice } from "./prepare-copies.ts";
+import { FullBackupNeeded } from "./scratch.ts";
 
-export interface BackUpDeps {
-  readonly copies: Pick<Copies, "root" | "activeCopy" | "hold">;
-  readonly freezer: Pick<VolumeFreezer, "whileFrozen">;
+export interface BackUpDeps extends AttemptDeps {
   readonly restic: Restic;
   readonly baselines: Baselines;
   readonly snapshotCache: SnapshotCache;
   readonly log: Logger;
-  readonly clock: Clock;
-  readonly random: Random;
 }
 
-interface SavedMember extends BackupMember {
-  readonly snapshotId: string;
-  readonly result: BackupResult;
-}
-
-/** Backs up each volume of the job, then removes its expired backups. Only one job may run at a time. */
+/** Backs up each volume of the job, then removes its expired backups. A volume may be in only one job at a time. */
 export async function backUp(job: BackupJob, deps: BackUpDeps): Promise<BackupResult[]> {
-  const saved = await save(job, deps).catch((error: unknown) => {
+  const { members, timeMs } = await save(job, deps);
+  const instant = { at: toTimestamp(timeMs), pauseMs: Math.round(job.pause.totalMs) };
+  const results: BackupResult[] = [];
+  for (const member of members) {
+    const warning = await expire(job, member, deps);
+    results.push({ ...instant, snapshotId: member.snapshotId, warning });
+  }
+  return results;
+}
+
+async function save(job: BackupJob, deps: BackUpDeps): Promise<SavedVolumes> {
+  const stagingIds: string[] = [];
+  const attempt = () => attemptWithinSpace(job, (id) => stagingIds.push(id), deps);
+  try {
+    return await attempt();
+  } catch (error) {
     if (!(error instanceof FullBackupNeeded)) throw error;
     deps.log.warn(
       { err: error.message },
       "could not build on the last backup, so all files are read",
     );
-    return save(job, deps); // The first attempt consumed the baselines, so this is a full backup.
-  });
-  const results: BackupResult[] = [];
-  for (const member of saved) {
-    results.push({ ...member.result, warning: await expire(job, member, deps) });
-  }
-  return results;
-}
-
-async function save(job: BackupJob, deps: BackUpDeps): Promise<SavedMember[]> {
-  const { restic, baselines, clock } = deps;
-  job.onProgress("BACKUP_COPYING");
-  // Contact the repository first, so that no task is paused for a backup that cannot be stored.
-  const known = job.members.flatMap(({ command }) => baselines.find(command()) ?? []);
-  const latestIds = known.flatMap(({ snapshotId, markerId }) => [snapshotId, markerId]);
-  const allKnown = known.length === job.members.length;
-  const earlier = await listEarlierSnapshots(job, allKnown ? latestIds : [], restic);
-  await removeScratch(scratchOf(deps.copies));
-  try {
-    const staged = await stage(job, earlier, deps);
-    const { atMs, pauseMs } = await copyVolumes(job, staged, deps);
-    const timeMs = atMs - (staged[0]?.command().clockAheadMs ?? 0);
-    job.onProgress("BACKUP_UPLOADING");
-    // Links each data snapshot to the snapshot that marks it as complete.
-    const pair = newId(deps.random);
-    const uploaded = await uploadCopies(staged, { job, restic, pair, timeMs, earlier });
-    const savedAtMs = clock.monotonic();
-    for (const { volume, command, folder, baseline, snapshotId, markerId } of uploaded) {
-      const next = {
-        volumeName: volume.name,
-        copyId: command().copyId,
-        snapshotId,
-        markerId,
-      };
-      const fullAtMs = baseline?.fullAtMs ?? savedAtMs;
-      await baselines.retain({ ...next, savedAtMs, fullAtMs }, folder, job.signal);
-    }
-    const instant = { at: toTimestamp(timeMs), pauseMs: Math.round(pauseMs), warning: "" };
-    return uploaded.map((member) => ({
-      ...member,
-      result: { ...instant, snapshotId: member.snapshotId },
-    }));
+    return await attempt(); // The first attempt has dropped the baselines.
   } finally {
-    await removeScratch(scratchOf(deps.copies));
+    await forgetUnused(job, stagingIds, deps);
   }
 }
 
-// Assigns each volume a scratch folder, reusing its incremental baseline if the parent snapshot still exists.
-async function stage(
-  { members }: BackupJob,
-  earlier: readonly Snapshot[],
-  { copies, baselines }: BackUpDeps,
-): Promise<StagedMember[]> {
-  const staged: StagedMember[] = [];
-  for (const [index, member] of members.entries()) {
-    const folder = join(scratchOf(copies), String(index));
-    const baseline = baselines.find(member.command());
-    const hasParent = baseline && earlier.some(({ id }) => id.startsWith(baseline.snapshotId));
-    const isIncremental = hasParent && (await baselines.take(baseline, folder));
-    staged.push({ ...member, folder, baseline: isIncremental ? baseline : undefined });
-  }
-  return staged;
-}
-
-async function copyVolumes(job: BackupJob, members: readonly StagedMember[], deps: BackUpDeps) {
-  const { signal } = job;
-  const checkSources = () =>
-    members.map(({ volume, command, folder, baseline }) => {
-      const copy = deps.copies.activeCopy(volume.name);
-      if (copy?.id === command().copyId)
-        return { copy, folder, hasPlaceholders: baseline !== undefined };
-      const text = `the data of volume ${volume.id} was replaced or removed meanwhile`;
-      throw new ClusterError("ABORTED", text);
-    });
-  const releases = members.map(({ command }) => deps.copies.hold(command().copyId));
+// The disk is watched during the upload too, because the application keeps writing while the copy takes its space.
+async function attemptWithinSpace(
+  job: BackupJob,
+  onSnapshot: (id: string) => void,
+  deps: BackUpDeps,
+): Promise<SavedVolumes> {
+  const { root } = deps.copies;
+  const reserveBytes = backupReserveOf(await statfs(root));
+  const stop = new AbortController();
+  const signal = anySignal(job.signal, stop.signal);
+  const awaitTurn: BackupJob["awaitTurn"] = async (size) => {
+    const hasWaited = await job.awaitTurn(size);
+    watchFreeSpace(root, deps.clock, signal, reserveBytes).catch((error) => stop.abort(error));
+    return hasWaited;
+  };
   try {
-    const onProgress = (done: number, total: number) =>
-      job.onProgress("BACKUP_COPYING", done, total);
-    const maxPauseMs = Math.max(...members.map(({ command }) => command().maxPauseMs));
-    const instant = await createPointInTimeCopy(
-      { parts: checkSources(), maxPauseMs, onProgress, signal },
-      deps,
-    );
-    checkSources(); // Throws if a volume was replaced during the copy.
-    return instant;
+    const context = { ...deps, job: { ...job, awaitTurn, signal }, root, reserveBytes, onSnapshot };
+    return await attemptBackup(context, deps);
+  } catch (cause) {
+    if (!isClusterError(cause, "RESOURCE_EXHAUSTED") || cause.message.endsWith(spaceAdvice))
+      throw cause;
+    const text = `the backup was stopped, because ${cause.message}: ${spaceAdvice}`;
+    throw new ClusterError(cause.code, text, { cause });
   } finally {
-    for (const release of releases) release();
+    stop.abort();
   }
+}
+
+// Staging snapshots that cannot be removed now are removed by the leader before its daily prune.
+async function forgetUnused(
+  { access, signal }: BackupJob,
+  stagingIds: readonly string[],
+  { restic, baselines }: BackUpDeps,
+): Promise<void> {
+  const ids = stagingIds.filter((id) => !baselines.hasParent(id));
+  await restic.forget(access, ids, { signal, lockWaitMs: forgetWaitMs }).catch(() => {});
 }

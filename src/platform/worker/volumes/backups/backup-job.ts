@@ -4,10 +4,23 @@ import type { CallOptions } from "../../../../base/restic/runner.ts";
 import type { BackupOrder } from "../../../../gen/skep/BackupOrder.ts";
 import type { BackupPhase } from "../../../../gen/skep/BackupPhase.ts";
 import type { RepositoryAccess } from "../../../../gen/skep/RepositoryAccess.ts";
-import type { Baseline } from "./baselines.ts";
+import type { Baseline } from "./baseline.ts";
 
 /** Removing snapshots needs an exclusive repository lock. After this timeout, the removal is left to the leader. */
 export const forgetWaitMs = 10_000;
+
+/** How much work a backup will be. */
+export interface BackupSize {
+  readonly entries: number;
+  /** The disk usage of the files that the baseline lacks. */
+  readonly changedBytes: number;
+}
+
+/** What a listing of a volume has found. */
+export interface Survey extends BackupSize {
+  /** The part of `changedBytes` in files that were written in the last seconds. */
+  readonly recentBytes: number;
+}
 
 /** One of the volumes in a backup job. */
 export interface BackupMember {
@@ -21,13 +34,22 @@ export interface BackupJob {
   readonly members: readonly BackupMember[];
   readonly access: RepositoryAccess;
   readonly onProgress: (phase: BackupPhase, doneBytes?: number, totalBytes?: number) => void;
+  /** Waits until the node has capacity for a backup of this size. Resolves with whether it had to wait. */
+  readonly awaitTurn: (size: BackupSize) => Promise<boolean>;
+  /** For how long the job has frozen containers so far, whether or not that led to a backup. */
+  readonly pause: { totalMs: number };
   readonly signal: AbortSignal;
 }
 
-/** A member with the folder of its scratch copy. */
-export interface StagedMember extends BackupMember {
+/** A volume's data, and the scratch folder on the same file system in which it is copied. */
+export interface BackupSource {
+  readonly dataPath: string;
   readonly folder: string;
-  /** Set for an incremental backup: the previous backup, whose placeholder files the folder started with. */
+}
+
+/** A member with the folder of its scratch copy. */
+export interface StagedMember extends BackupMember, BackupSource {
+  /** Describes the placeholder files in the folder. Without it, the folder started empty. */
   readonly baseline: Baseline | undefined;
 }
 

@@ -1,8 +1,10 @@
 import { lstat } from "node:fs/promises";
 import { join } from "node:path";
 import { runCommand } from "../../../../base/command.ts";
-import type { Copies } from "../../../../worker/volumes/copies/copies.ts";
+import { readBootId } from "../../../../base/kernel/boot-id.ts";
+import { dataEntry } from "../../../../model/backups/backup-series.ts";
 import { ifPresent } from "../../../../worker/volumes/files.ts";
+import { runScript } from "../rsync/run-script.ts";
 
 /** The timeout for commands that walk a whole volume. */
 export const treeTimeoutMs = 3_600_000;
@@ -10,9 +12,20 @@ export const treeTimeoutMs = 3_600_000;
 /** Thrown when an incremental backup is not possible, so that it is retried as a full backup. */
 export class FullBackupNeeded extends Error {}
 
-/** The folder in which a backup makes its copies. */
-export function scratchOf({ root }: Pick<Copies, "root">): string {
-  return join(root, ".backup");
+/** The rsync destination and work folder within a scratch folder. */
+export function foldersIn(folder: string): { to: string; workFolder: string } {
+  return { to: join(folder, dataEntry), workFolder: join(folder, "passes") };
+}
+
+/** Runs a script on the copy in a scratch folder, and returns its output. $1 is the boot id. */
+export async function runInCopy(
+  folder: string,
+  script: string,
+  signal: AbortSignal,
+): Promise<string> {
+  const { to, workFolder } = foldersIn(folder);
+  const args = [await readBootId()];
+  return await runScript({ folder: to, workFolder, access: "rw", script, args, signal });
 }
 
 /** Removes a scratch folder. Uses `rm`, so that a large tree is not walked in this process. */

@@ -1,5 +1,7 @@
+import type { BackupRequest } from "../../../../base/restic/backup-command.ts";
 import { failedFor } from "../../../../base/restic/failure.ts";
 import type { Restic } from "../../../../base/restic/restic.ts";
+import type { CallOptions } from "../../../../base/restic/runner.ts";
 import { dataEntry, dataTags } from "../../../../model/backups/backup-series.ts";
 import { orderTag } from "../../../../model/backups/snapshot-tags.ts";
 import {
@@ -44,22 +46,33 @@ export async function uploadCopies(
   return complete;
 }
 
-async function uploadData(
+function uploadData(
   { volume, folder, baseline }: StagedMember,
-  { job, restic, pair, timeMs, earlier }: Upload,
+  upload: Upload,
 ): ReturnType<Restic["backup"]> {
+  const { job, pair, timeMs, earlier } = upload;
   const request = {
-    source: { folder, entries: [dataEntry] },
     tags: [...dataTags(volume.id, pair), orderTag(earlier, volume.id, timeMs)],
     timeMs,
-    parentId: baseline?.snapshotId,
+    parentId: baseline?.parentId,
     onProgress: (done: number, total: number) => job.onProgress("BACKUP_UPLOADING", done, total),
   };
+  return saveFolder(folder, request, upload, callOptionsOf(job));
+}
+
+/** Makes a snapshot of the data in a scratch folder. Throws FullBackupNeeded if its parent may be why that failed. */
+export async function saveFolder(
+  folder: string,
+  request: Omit<BackupRequest, "source">,
+  { job, restic }: Pick<Upload, "job" | "restic">,
+  call: CallOptions,
+): ReturnType<Restic["backup"]> {
+  const source = { folder, entries: [dataEntry] };
   try {
-    return await restic.backup(job.access, request, callOptionsOf(job));
+    return await restic.backup(job.access, { ...request, source }, call);
   } catch (cause) {
     const mayBeCausedByParent =
-      baseline && failedFor(cause, "no-snapshot", "damaged", "incomplete", "unknown");
+      request.parentId && failedFor(cause, "no-snapshot", "damaged", "incomplete", "unknown");
     if (!mayBeCausedByParent) throw cause;
     throw new FullBackupNeeded(String(cause), { cause });
   }

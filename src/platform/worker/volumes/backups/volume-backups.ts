@@ -8,19 +8,16 @@ import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
 import { findProgram } from "../../../../runtime/find-program.ts";
 import type { PartDeps, PartReport, VolumePart } from "../commands/volume-part.ts";
 import { type BackUpDeps, backUp } from "./back-up.ts";
+import { BackupQueue } from "./backup-queue.ts";
 import { Baselines } from "./baselines.ts";
 import { type CommandWithBackup, groupBackupCommands } from "./command-groups.ts";
-import { removeScratch, scratchOf } from "./scratch.ts";
 
 /** Progress is throttled, because each report is a write to Raft. */
 const progressEveryMs = 2_000;
 /** How often to recheck that restic is still installed. While it is missing, it is checked at every report. */
 const resticCheckEveryMs = 60_000;
 const failureLengthMax = 600;
-/**
- * Incremental backups retain a placeholder for each file. Removing a million of them must not delay a shutdown, so the
- * next start removes the rest.
- */
+/** Cleaning up after a backup of a million files must not delay a shutdown, so the next start does the rest. */
 const cleanupWaitMs = 2_000;
 const sweepEveryMs = 1_000;
 
@@ -35,23 +32,32 @@ interface Job {
   reportedAtMs: number;
 }
 
-/** Runs this node's backup commands one group at a time, so that only one group's scratch copies take up space. */
+/** Runs this node's backup commands. */
 export class VolumeBackups implements VolumePart {
   readonly #deps: PartDeps & BackUpDeps;
   readonly #stop = new AbortController();
-  #sweeping: Promise<void> | undefined;
+  readonly #queue: BackupQueue;
   readonly #jobs = new Map<string, Job>();
-  #queue: Promise<void> = Promise.resolve();
+  /** The end of each volume's last job, which may still be cleaning up after it was cancelled. */
+  readonly #endings = new Map<string, Promise<void>>();
+  #loaded: Promise<void> = Promise.resolve();
+  #isSweeping = false;
   #nextResticCheckMs = 0;
   #hasRestic = true;
 
   constructor(deps: VolumeBackupsDeps) {
-    this.#deps = { ...deps, baselines: new Baselines(deps), snapshotCache: new SnapshotCache() };
+    const baselines = new Baselines({ ...deps, signal: this.#stop.signal });
+    this.#deps = { ...deps, baselines, snapshotCache: new SnapshotCache() };
+    this.#queue = new BackupQueue(deps.clock);
   }
 
   async start(): Promise<void> {
     await this.#checkResticInstalled();
-    this.#queue = this.#removeScratchCopies();
+    const { baselines, log } = this.#deps;
+    this.#loaded = baselines.load().then(
+      () => void this.#sweepBaselines(),
+      (error) => log.warn({ err: errorMessage(error) }, "could not remove the copy of a backup"),
+    );
   }
 
   follow(commands: readonly VolumeOrder[]): void {
@@ -75,28 +81,18 @@ export class VolumeBackups implements VolumePart {
 
   async stop(): Promise<void> {
     this.follow([]);
+    const timer = this.#deps.clock.setTimer(cleanupWaitMs, () => this.#stop.abort());
+    await Promise.all([this.#loaded, ...this.#endings.values()]);
+    timer.cancel();
     this.#stop.abort();
-    await this.#queue;
-    if (this.#sweeping === undefined) return; // No backup has run, so there is nothing to remove.
-    const removed = new AbortController();
-    void this.#sweeping.then(() => this.#removeScratchCopies()).then(() => removed.abort());
-    await sleep(this.#deps.clock, cleanupWaitMs, removed.signal).catch(() => {});
-  }
-
-  async #removeScratchCopies(): Promise<void> {
-    const { copies, baselines, log } = this.#deps;
-    try {
-      await removeScratch(scratchOf(copies));
-      await baselines.clear();
-    } catch (error) {
-      log.warn({ err: errorMessage(error) }, "could not remove the copy of a backup");
-    }
   }
 
   async #sweepBaselines(): Promise<void> {
     const { baselines, clock, log } = this.#deps;
     const { signal } = this.#stop;
-    while (!signal.aborted) {
+    if (this.#isSweeping) return;
+    this.#isSweeping = true;
+    while (!signal.aborted && !baselines.isEmpty) {
       try {
         await sleep(clock, sweepEveryMs, signal);
         await baselines.sweep();
@@ -104,6 +100,7 @@ export class VolumeBackups implements VolumePart {
         log.debug({ err: errorMessage(error) }, "a sweep of the backups' baselines was given up");
       }
     }
+    this.#isSweeping = false;
   }
 
   #enqueue(key: string, group: readonly CommandWithBackup[]): Job {
@@ -117,7 +114,13 @@ export class VolumeBackups implements VolumePart {
     const reports = group.map(({ backup }) => ({ id: backup.id, ...initialReport }));
     const job: Job = { stop: new AbortController(), commands: new Map(), reports, reportedAtMs: 0 };
     this.#jobs.set(key, job);
-    this.#queue = this.#queue.then(() => this.#run(job, group));
+    const ending = Promise.all([this.#loaded, ...group.map(({ id }) => this.#endings.get(id))])
+      .then(() => this.#run(job, group))
+      .finally(() => {
+        for (const { id } of group) if (this.#endings.get(id) === ending) this.#endings.delete(id);
+        void this.#sweepBaselines();
+      });
+    for (const { id } of group) this.#endings.set(id, ending);
     return job;
   }
 
@@ -125,7 +128,7 @@ export class VolumeBackups implements VolumePart {
     const { log, reportNow } = this.#deps;
     const { signal } = job.stop;
     if (signal.aborted) return;
-    this.#sweeping ??= this.#sweepBaselines();
+    const pause = { totalMs: 0 };
     const onProgress = (phase: BackupPhase, done = 0, total = 0) =>
       this.#reportProgress(job, phase, done, total);
     const members = group.map((initial) => ({
@@ -135,7 +138,9 @@ export class VolumeBackups implements VolumePart {
     const volume = group.map(({ id }) => id).join();
     try {
       const access = must(group[0]?.repository, "the repository of a backup");
-      const results = await backUp({ members, access, onProgress, signal }, this.#deps);
+      const results = await this.#queue.run(signal, (awaitTurn) =>
+        backUp({ members, access, onProgress, awaitTurn, pause, signal }, this.#deps),
+      );
       job.reports = job.reports.map((report, index) => ({
         ...report,
         result: results[index] ?? null,
@@ -145,7 +150,11 @@ export class VolumeBackups implements VolumePart {
     } catch (error) {
       if (signal.aborted) return;
       const failure = errorMessage(error).slice(0, failureLengthMax) || "it failed";
-      job.reports = job.reports.map((report) => ({ ...report, failure }));
+      job.reports = job.reports.map((report) => ({
+        ...report,
+        failure,
+        pauseMs: Math.ceil(pause.totalMs),
+      }));
       log.warn({ volume, err: failure }, "could not back up a volume");
     }
     reportNow();

@@ -13,9 +13,14 @@ export function usableBytesOf(space: StatsFs): number {
   return space.bavail * space.bsize - reserveOf(space);
 }
 
-/** Whether caches should be dropped: less than four times the reserve, or less than 20% of the inodes, is free. */
-export function isLowOnSpace(space: StatsFs): boolean {
-  return usableBytesOf(space) < 3 * reserveOf(space) || space.ffree < space.files / 5;
+/** Whether caches should be dropped: the reserve is in use, or less than 20% of the inodes are free. */
+export function isOutOfSpace(space: StatsFs): boolean {
+  return usableBytesOf(space) < 0 || space.ffree < space.files / 5;
+}
+
+/** The free space that a backup leaves. On a disk that is nearly full already, it may still take half of the rest. */
+export function backupReserveOf(space: StatsFs): number {
+  return Math.min(reserveOf(space), (space.bavail * space.bsize) / 2);
 }
 
 /** Rejects when the file system of a folder becomes nearly full, or with the signal's reason. */

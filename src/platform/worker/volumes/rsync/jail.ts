@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { readdir, readFile } from "node:fs/promises";
 import type { Readable, Writable } from "node:stream";
+import { bindWithoutSymlinks } from "../../../../base/kernel/bind-without-symlinks.ts";
 import { preferOomKillLine } from "../../../../base/kernel/oom-protection.ts";
 import { withoutInheritedFiles } from "../../../../base/without-inherited-files.ts";
 
@@ -13,9 +14,9 @@ const namespaces = [
   ...["--propagation", "slave", "--net", "sh", "-ec"],
 ];
 
-// Takes the folder, its access mode, the work folder and the script as $1 to $4. The new root is mounted over /sys,
-// which exists on every host. `nodev` stops a device file in the volume from exposing a host disk. libc needs
-// /proc/self to chmod without following symlinks.
+// Takes the folder, its access mode, the work folder, the script and `ignoresSymlinks` as $1 to $5. The new root is
+// mounted over /sys, which exists on every host. `nodev` stops a device file in the volume from exposing a host disk.
+// libc needs /proc/self to chmod without following symlinks.
 const enterJail = `
 ${preferOomKillLine}
 rsync=$(command -v rsync) || { echo 'rsync is not installed; run "apt install rsync"' >&2; exit 127; }
@@ -31,10 +32,12 @@ done
 mknod dev/null c 1 3
 mount -n -o bind,ro "$rsync" rsync
 mount -n -t proc -o subset=pid proc proc
-mount -n -o "bind,nodev,nosuid,noexec,$2" "$1" data
+if [ -n "$5" ]; then ${bindWithoutSymlinks('"$1"', "data", "$2")}
+else mount -n -o "bind,nodev,nosuid,noexec,$2" "$1" data
+fi
 [ -z "$3" ] || mount -n -o bind,nodev,nosuid,noexec "$3" work
 script=$4
-shift 4
+shift 5
 exec unshare --root=. --wd=/data /usr/bin/env -i PATH=/usr/bin:/bin LC_ALL=C TMPDIR=/work sh -ec "$script" sh "$@"
 `;
 
@@ -44,6 +47,8 @@ export interface JailOptions {
   readonly access: "ro" | "rw";
   /** The script sees it as /work. */
   readonly workFolder?: string;
+  /** Keeps paths from following the symlinks in `folder`, even to other places within it. */
+  readonly ignoresSymlinks?: boolean;
   readonly script: string;
   readonly args: readonly string[];
   /** Called with each line of the script's stderr. */
@@ -62,8 +67,17 @@ export class Jail {
   readonly #child;
   #counters = "";
 
-  constructor({ folder, access, workFolder = "", script, args, onMessage }: JailOptions) {
-    const words = [...namespaces, enterJail, "sh", folder, access, workFolder, script, ...args];
+  constructor({
+    folder,
+    access,
+    workFolder = "",
+    ignoresSymlinks,
+    script,
+    args,
+    onMessage,
+  }: JailOptions) {
+    const settings = [folder, access, workFolder, script, ignoresSymlinks ? "yes" : ""];
+    const words = [...namespaces, enterJail, "sh", ...settings, ...args];
     const [shell, ...shellArgs] = withoutInheritedFiles();
     const child = spawn(shell, [...shellArgs, "setpriv", ...words], { stdio: "pipe" });
     this.#child = child;

@@ -11,6 +11,9 @@ const printSignature = `\\( -type d -printf 'd:%T@ %p\\0' -o -printf '%y:%n:%s:%
 
 const withoutRecent = "sed -z '/^[0-9+]*:[0-9]*:recent /d'";
 
+/** Gives all hard-linked files the same count in their signatures, so that a placeholder's pin makes no difference. */
+const withoutLinkCounts = "sed -zE 's/^f:([3-9]|[0-9]{2,}):/f:2:/'";
+
 /** rsync holds a file list in memory, so with more changes than this it walks the whole tree instead. */
 const changesMax = 20_000;
 
@@ -20,8 +23,14 @@ export const changesFile = "changes";
 /** The file in the work folder with the source's listing from the last pass, which ran without writers. */
 export const lastListingFile = "last-listing";
 
+/** The file in the work folder with the records that the last listing has added. */
+export const newRecordsFile = "new";
+
 /** Lists the inodes of a backup's placeholder files, whose extra hard link is ignored. Sorted, in the work folder. */
 export const pinnedFile = "pinned";
+
+/** For how long after a change `listScript` may mark a file as "recent". */
+export const recentMsMax = 3_000;
 
 /**
  * Prints the listing of /data. $1 is "live" if programs may be writing there.
@@ -45,8 +54,8 @@ find . -printf '%i ' ${printSignature} > /work/entries
 cd /work
 touch ${pinnedFile}
 sort -z -S 8M -o entries entries
-join -z -t ' ' entries ${pinnedFile} | sed -z 's/^[0-9]* //; s/^f:2:/f:1:/' > signatures
-join -z -t ' ' -v 1 entries ${pinnedFile} | cut -z -d ' ' -f 2- >> signatures
+join -z -t ' ' entries ${pinnedFile} | sed -z 's/^[0-9]* //; s/^f:2:/f:1:/' | ${withoutLinkCounts} > signatures
+join -z -t ' ' -v 1 entries ${pinnedFile} | cut -z -d ' ' -f 2- | ${withoutLinkCounts} >> signatures
 sort -z -S 8M -o signatures signatures
 rm entries
 mv signatures inventory
@@ -56,7 +65,7 @@ mv signatures inventory
 // and entries that the source lacks are deleted. An unchanged record does not prove that the entry was copied: its
 // folder may have been moved away while rsync ran.
 const compareWithInventory = `
-${withoutRecent} listing | cut -z -d = -f 2- | sort -z -S 8M -o signatures
+${withoutRecent} listing | cut -z -d = -f 2- | ${withoutLinkCounts} | sort -z -S 8M -o signatures
 comm -z -23 signatures copied | sed -z 's/^f/0+0:f/; t; s/^/:/' >> new
 cut -z -d ' ' -f 2- new | sort -zu -S 8M -o changed
 comm -z -13 signatures copied | cut -z -d ' ' -f 2- | sort -z -S 8M | comm -z -23 - changed > gone
@@ -83,6 +92,16 @@ large new | join -z -t ' ' --nocheck-order gone - | sed -z 's,^[0-9]* ,,; s,// ,
 (cd /data; xargs -0r -n 2 sh -c 'ln -T "$1" "$2" && rm "$1" || :' sh < /work/changed 2> /dev/null)
 `;
 
+// A renamed folder gives a hard-linked file a new name without changing its ctime. rsync would link that name to the
+// placeholder of another, and restic would save zeros. So if one name of a file is new, all its names count as new.
+const addLinkedNames = `
+sed -zEn 's/^[0-9+]+:([0-9]+):[^ =]*=f:([2-9]|[0-9]{2,}):.*/\\1/p' new | sort -zu -S 8M -o found
+if [ -s found ]; then
+  sed -zEn 's/^[0-9+]+:([0-9]+):.*/\\1 &/p' listing | sort -z -S 8M | join -z -t ' ' - found | cut -z -d ' ' -f 2- > paths
+  sort -zu -S 8M -o new new paths
+fi
+`;
+
 /** A size that `markScript` prints; undefined for another line. */
 export function parseSize(line: string): { bytes: number; hasHoles: boolean } | undefined {
   const [, bytes, blocks] = /^(\d+)\+(\d+)$/.exec(line) ?? [];
@@ -107,6 +126,7 @@ rm -f ${changesFile} copied
 touch "known-$2"
 sort -z -S 8M -o listing
 comm -z -13 "known-$2" listing > new
+if [ -s ${pinnedFile} ]; then ${addLinkedNames} fi
 if [ -e copied ]; then ${compareWithInventory} else ${followRenames} fi
 sed -z '/^:/d' new | cut -z -d ' ' -f 2- > paths
 (cd /data; xargs -0r realpath -zqe -- < /work/paths || [ $? = 123 ]) > found
@@ -121,5 +141,5 @@ else
   mv listing ${lastListingFile}
 fi
 cut -z -d : -f 1 new | tr '\\0' '\\n' >&2
-rm -f listing new paths found copied signatures changed gone sort*
+rm -f listing paths found copied signatures changed gone sort*
 `;

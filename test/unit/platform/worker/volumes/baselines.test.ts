@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isCurrent } from "../../../../../src/platform/worker/volumes/backups/baselines.ts";
+import { isCurrent } from "../../../../../src/platform/worker/volumes/backups/baseline.ts";
 
 const hourMs = 3_600_000;
 
@@ -19,7 +19,13 @@ describe("the baseline of a volume's backups", () => {
   ];
   for (const [name, copyId, savedHoursAgo, fullHoursAgo, want] of cases) {
     it(name, () => {
-      const ids = { volumeName: "data", copyId: "copy", snapshotId: "s", markerId: "r" };
+      const ids = {
+        volumeName: "data",
+        copyId: "copy",
+        parentId: "s",
+        backupId: "s",
+        markerId: "r",
+      };
       const times = { savedAtMs: -savedHoursAgo * hourMs, fullAtMs: -fullHoursAgo * hourMs };
       assert.equal(isCurrent({ ...ids, ...times }, copyId, 0), want);
     });

@@ -21,6 +21,8 @@ import { completeObject } from "../../../../../../src/store/object-codecs.ts";
 import { aCluster } from "../../../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../../../support/fakes/memory-proposer.ts";
 
+import { stateWith } from "../../../../../support/fakes/states.ts";
+
 const dayMs = 86_400_000;
 const nowMs = Date.UTC(2026, 2, 1);
 
@@ -59,7 +61,7 @@ describe("the schedule of checks", () => {
       labels: { "skep.backup": "@daily" },
       backups: { triedAt: future },
     });
-    assert.equal(backupDueMsOf({ cluster: () => aCluster() }, volume, nowMs), nowMs);
+    assert.equal(backupDueMsOf(stateWith({ cluster: [aCluster()] }), volume, nowMs), nowMs);
   });
 });
 
@@ -136,7 +138,7 @@ async function afterThreeSurveys({
   ];
   return [
     `shows ${timestampMs(volume.backups?.lastAt)} of ${all.length / 2}`,
-    ...((backupDueMsOf({ cluster: () => aCluster() }, volume, nowMs) ?? Infinity) <= nowMs
+    ...((backupDueMsOf(stateWith({ cluster: [aCluster()] }), volume, nowMs) ?? Infinity) <= nowMs
       ? ["due"]
       : []),
     ...problems.map(({ id }) => id.split("/").at(-1)),

@@ -15,6 +15,7 @@ import { backupCommandFor } from "../../../../../../src/platform/manager/data/vo
 import { completeObject } from "../../../../../../src/store/object-codecs.ts";
 import { aCluster, aNode } from "../../../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../../../support/fakes/memory-proposer.ts";
+import { stateWith } from "../../../../../support/fakes/states.ts";
 
 interface Given {
   readonly volume?: VolumeInput;
@@ -145,7 +146,7 @@ describe("the first backup of a volume", () => {
   ] as const) {
     it(`is due ${name}`, () => {
       const given = { labels: { "skep.backup": schedule }, meta: { createdAt: ago(0) } };
-      const view = { cluster: () => aCluster(cluster) };
+      const view = stateWith({ cluster: [aCluster(cluster)] });
       assert.equal(backupDueMsOf(view, completeObject("volume", given)), nowMs + minutes * 60_000);
     });
   }
