@@ -83,6 +83,21 @@ describe("the program restic", function () {
     await fails(resticOf("late", at("bin/start")).identify(remote, call), "host-key");
   });
 
+  it("selects by id although one is missing, also with a restic that fails for it", async () => {
+    const { snapshotId } = await save(() => Readable.from([Buffer.from("present")]));
+    const missingId = "0".repeat(64);
+    const strict = `#!/bin/sh\ncase "$*" in *${missingId}*) echo "Fatal: failed" >&2; exit 1;; esac\nexec restic "$@"\n`;
+    writeFileSync(at("strict"), strict, { mode: 0o755 });
+    for (const lister of [restic, resticOf("strict-node", at("strict"))]) {
+      const found = await lister.snapshots(access, [], call, [snapshotId, missingId]);
+      assert.deepEqual(
+        found.map(({ id }) => id.slice(0, snapshotId.length)),
+        [snapshotId],
+      );
+    }
+    await restic.forget(access, [snapshotId], call);
+  });
+
   it("frees the space of a forgotten snapshot, and keeps the other", async () => {
     const big = await save(() => Readable.from([randomBytes(bigBytes)]));
     const small = await save(() => Readable.from([Buffer.from("kept")]));

@@ -47,6 +47,7 @@ const rules: Record<string, Rule> = {
   "PathAnswer.isEmpty": { ifLost: "the node reports it to the next leader" },
   "Problem.causeId": { ifLost: "a cause and its consequences may end in separate messages" },
   "Problem.isOutage": { ifLost: "the alert about an outage is repeated" },
+  "RepositoryStatus.unreadableSnapshots": { ifLost: "the next listing counts them again" },
   "Service.stopRecord": { ifLost: "a problem does not say who has stopped the service" },
   "Silence.levelMax": { ifLost: "the silence also covers a problem that gets worse" },
   "Problem.site": { ifLost: "it is computed with each list of problems" },

@@ -1,6 +1,7 @@
-import { mkdir, rm } from "node:fs/promises";
+import { mkdir, readdir, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { renameDurably } from "../atomic-file.ts";
+import { unlessMissing } from "../errors.ts";
 import { chargesForRequests, parseLocation, type ResticAccess } from "./access.ts";
 import { failedFor } from "./failure.ts";
 import { addFinding, type Findings } from "./findings.ts";
@@ -28,6 +29,17 @@ export class Maintenance {
     return parseIds(
       await this.#runner.runShort(access, ["list", "snapshots", "--no-lock"], signal),
     );
+  }
+
+  /** Removes snapshots from restic's cache. restic 0.14 caches a corrupt file, and never reads the repaired one. */
+  async evictSnapshots(ids: readonly string[]): Promise<void> {
+    if (ids.length === 0) return;
+    const cache = join(this.#folder, "cache");
+    const entries = (await readdir(cache).catch(unlessMissing)) ?? [];
+    for (const repository of entries.filter((name) => /^[\da-f]{64}$/.test(name))) {
+      for (const id of ids)
+        await rm(join(cache, repository, "snapshots", id.slice(0, 2), id), { force: true });
+    }
   }
 
   /**

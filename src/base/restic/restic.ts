@@ -119,7 +119,7 @@ export class Restic {
 
   /**
    * Lists the snapshots, from any host, that have all of these tags, oldest first. Alternatively, selects them by
-   * `ids`.
+   * `ids`. Snapshots that restic cannot read are left out, so only `SnapshotCache` can prove that one is absent.
    */
   async snapshots(
     access: ResticAccess,
@@ -128,12 +128,15 @@ export class Restic {
     ids: readonly string[] = [],
   ): Promise<Snapshot[]> {
     const filter = tags.length > 0 ? [`--tag=${tags.join()}`] : [];
-    const chunks = await this.#output(
-      access,
-      ["snapshots", "--json", ...filter, "--", ...ids],
-      call,
-    );
-    return await parseSnapshotsInBatches(Buffer.concat(chunks));
+    const args = ["snapshots", "--json", ...filter, "--", ...ids];
+    try {
+      return await parseSnapshotsInBatches(Buffer.concat(await this.#output(access, args, call)));
+    } catch (error) {
+      // restic up to 0.19 skips an id that it cannot load. Later versions fail instead.
+      if (ids.length === 0 || !failedFor(error, "no-snapshot", "damaged", "unknown")) throw error;
+      const all = await this.snapshots(access, tags, call);
+      return all.filter(({ id }) => ids.some((prefix) => id.startsWith(prefix)));
+    }
   }
 
   /** Returns one file of a snapshot. */

@@ -1,61 +1,75 @@
 import { setImmediate } from "node:timers/promises";
 import type { ResticAccess } from "./access.ts";
+import type { SnapshotListing } from "./listing.ts";
 import { byTime, type Snapshot } from "./output.ts";
 import type { Restic } from "./restic.ts";
 import type { CallOptions } from "./runner.ts";
 
 /** restic scans all ids for each id it is given, so above this many new snapshots, a full listing is used instead. */
 const readByIdMax = 200;
-/** Reading this many snapshots costs about as much as starting restic once more to list their ids. */
-const worthCachingMin = 2_000;
+/** Snapshots that are still unread after this many attempts count as unreadable. */
+const readsMax = 3;
 /** Yield to the event loop after this many ids. */
 const batchSize = 5_000;
 
-type Lister = Pick<Restic, "snapshots" | "maintenance">;
+export type SnapshotLister = Pick<Restic, "snapshots" | "maintenance">;
 
 /**
- * Lists the snapshots of a repository, oldest first, and reads only those that are new since the last call. An entry
- * cannot become stale, because its id is the hash of its content.
+ * Lists the snapshots of a repository, and reads only those that are new since the last call. An entry cannot become
+ * stale, because its id is the hash of its content.
  */
 export class SnapshotCache {
   #snapshots: readonly Snapshot[] = [];
 
-  /** For callers that expect a change. A small repository is simply read again. */
+  /**
+   * Accounts for each id of `restic list snapshots`, which fails rather than omit a file. A snapshot that restic then
+   * skips is either unreadable or was forgotten meanwhile, so the ids are listed again to tell which.
+   */
   async list(
-    restic: Lister,
+    restic: SnapshotLister,
     access: ResticAccess,
     call: CallOptions,
-  ): Promise<readonly Snapshot[]> {
-    if (this.#snapshots.length >= worthCachingMin) return await this.poll(restic, access, call);
-    this.#snapshots = await restic.snapshots(access, [], call);
-    return this.#snapshots;
-  }
-
-  /** For callers that expect no change. It always compares the ids first. */
-  async poll(
-    restic: Lister,
-    access: ResticAccess,
-    call: CallOptions,
-  ): Promise<readonly Snapshot[]> {
-    const cached = this.#snapshots;
-    const unread = new Set<string>();
-    const remaining: Snapshot[] = [];
-    await forEachInBatches(await restic.maintenance.snapshotIds(access, call), (id) =>
-      unread.add(id),
-    );
-    await forEachInBatches(cached, (snapshot) => {
-      if (unread.delete(snapshot.id)) remaining.push(snapshot);
-    });
-    if (unread.size === 0) {
-      this.#snapshots = remaining;
-    } else if (remaining.length < worthCachingMin || unread.size > readByIdMax) {
-      this.#snapshots = await restic.snapshots(access, [], call);
-    } else {
-      const added = await restic.snapshots(access, [], call, [...unread]);
-      this.#snapshots = remaining.concat(added).sort(byTime);
+  ): Promise<SnapshotListing> {
+    let listing: SnapshotListing = { readable: this.#snapshots, unreadableIds: [] };
+    for (let reads = 0; reads < readsMax; reads += 1) {
+      const ids = await restic.maintenance.snapshotIds(access, call);
+      const skipped = new Set(listing.unreadableIds);
+      listing = await matchIds(ids, listing.readable);
+      const unread = listing.unreadableIds;
+      if (unread.length === 0) break;
+      const byId = listing.readable.length > 0 && unread.length <= readByIdMax;
+      const read = await restic.snapshots(access, [], call, byId ? unread : []);
+      listing = await matchIds(ids, listing.readable.concat(read).sort(byTime));
+      await restic.maintenance.evictSnapshots(listing.unreadableIds);
+      // Stop if all were read, or if the rest has been skipped twice.
+      if (listing.unreadableIds.every((id) => skipped.has(id))) break;
     }
-    return this.#snapshots;
+    this.#snapshots = listing.readable;
+    return listing;
   }
+}
+
+/** Lists the snapshots once, for callers that list too rarely to keep them in memory. */
+export function listSnapshots(
+  restic: SnapshotLister,
+  access: ResticAccess,
+  call: CallOptions,
+): Promise<SnapshotListing> {
+  return new SnapshotCache().list(restic, access, call);
+}
+
+// Drops duplicates, and snapshots that are not among `ids`, so that the listing shows the repository at one time.
+async function matchIds(
+  ids: readonly string[],
+  snapshots: readonly Snapshot[],
+): Promise<SnapshotListing> {
+  const unread = new Set<string>();
+  const readable: Snapshot[] = [];
+  await forEachInBatches(ids, (id) => unread.add(id));
+  await forEachInBatches(snapshots, (snapshot) => {
+    if (unread.delete(snapshot.id)) readable.push(snapshot);
+  });
+  return { readable, unreadableIds: [...unread] };
 }
 
 async function forEachInBatches<T>(items: readonly T[], visit: (item: T) => void): Promise<void> {

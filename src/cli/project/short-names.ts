@@ -118,7 +118,7 @@ export async function fullVolumeNames(
   for (const name of names.filter((candidate) => !existing.has(candidate))) {
     // A deleted volume with backups counts as existing, so that restoring it does not overwrite the project's volume of
     // that short name.
-    const backups = await session.client.backups.list(name).catch(() => []);
+    const backups = await session.client.backups.list(name, { partial: true }).catch(() => []);
     if (backups.length > 0) existing.set(name, "");
   }
   return names.map((name) => resolveAndWarn(session, name, scope, existing));

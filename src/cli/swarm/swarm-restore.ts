@@ -14,6 +14,7 @@ import { shortBackupId } from "../output/units.ts";
 import type { OpenSession, Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { formatTable } from "../text/table.ts";
+import { printEvenIfIncomplete } from "../volumes/incomplete-listing.ts";
 import { refuseRestoreOfLiveSwarm } from "./second-swarm.ts";
 import { addServerFlags, type ServerOptions, serverFields } from "./swarm-repository.ts";
 
@@ -124,14 +125,16 @@ async function restoreFromRepository(
 
 async function list(session: Session, options: RestoreOptions): Promise<void> {
   const body = await readRepositoryAccess(options);
-  const saved = await session.client.repository.list(body);
-  const rows = saved.map((swarm) => [
-    shortBackupId(swarm.Snapshot),
-    swarm.Time,
-    swarm.Manager,
-    swarm.Host,
-  ]);
-  session.print(formatTable(["SNAPSHOT", "TIME", "MANAGER", "HOST"], rows));
+  await printEvenIfIncomplete(async (partial) => {
+    const saved = await session.client.repository.list(body, { partial });
+    const rows = saved.map((swarm) => [
+      shortBackupId(swarm.Snapshot),
+      swarm.Time,
+      swarm.Manager,
+      swarm.Host,
+    ]);
+    session.print(formatTable(["SNAPSHOT", "TIME", "MANAGER", "HOST"], rows));
+  });
 }
 
 async function readRepositoryAccess(options: RestoreOptions): Promise<RepositoryAccessJson> {

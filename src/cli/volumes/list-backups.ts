@@ -5,6 +5,7 @@ import { type ListingFlags, printList, type Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { checkFormat } from "../text/list.ts";
 import { timeText } from "./back-up-volume.ts";
+import { printEvenIfIncomplete } from "./incomplete-listing.ts";
 import { requiringVolumeSupport } from "./older-versions/unknown-routes.ts";
 import { verifyNotes } from "./verify-volume.ts";
 import { backupProgressText } from "./volume-texts.ts";
@@ -29,10 +30,19 @@ export async function listBackups(
   options: ListBackupsOptions,
 ): Promise<void> {
   checkFormat(options.format);
+  await printEvenIfIncomplete((partial) => printBackups(session, name, options, partial));
+}
+
+async function printBackups(
+  session: Session,
+  name: string | undefined,
+  options: ListBackupsOptions,
+  partial: true | undefined,
+): Promise<void> {
   const { client } = session;
-  const { all } = options;
+  const query = { all: options.all, partial };
   const backups = await requiringVolumeSupport(
-    name === undefined ? client.backups.listAll({ all }) : client.backups.list(name, { all }),
+    name === undefined ? client.backups.listAll(query) : client.backups.list(name, query),
   );
   const notes = name === undefined ? [] : await notesOf(session, name, backups.length > 0);
   for (const { ID, KeptUntil } of name === undefined ? [] : backups) {

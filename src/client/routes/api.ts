@@ -132,7 +132,11 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     unset: this.at("/swarm/repository").delete<void>,
     backUp: this.at("/swarm/repository/backup").post<repo.RepositoryJson, Flags<"images">>,
     check: this.at("/swarm/repository/check").send<void, repo.RepositoryCheckRequestJson>,
-    list: this.at("/swarm/repository/list").send<repo.SavedSwarmJson[], repo.RepositoryAccessJson>,
+    list: this.at("/swarm/repository/list").send<
+      repo.SavedSwarmJson[],
+      repo.RepositoryAccessJson,
+      Flags<"partial">
+    >,
     restore: this.at("/swarm/repository/restore").send<
       RestoredSwarmJson,
       repo.RepositoryRestoreJson
@@ -246,8 +250,11 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     >,
   };
   readonly backups = {
-    listAll: this.at("/swarm/backups").get<backup.VolumeBackupJson[], Flags<"all">>,
-    list: this.at("/swarm/volumes/{name}/backups").get<backup.VolumeBackupJson[], Flags<"all">>,
+    listAll: this.at("/swarm/backups").get<backup.VolumeBackupJson[], Flags<"all" | "partial">>,
+    list: this.at("/swarm/volumes/{name}/backups").get<
+      backup.VolumeBackupJson[],
+      Flags<"all" | "partial">
+    >,
     forget: this.at("/swarm/volumes/{name}/backups").delete<backup.ForgottenJson>,
     status: this.at("/swarm/volumes/{name}/backup").get<backup.BackupStatusJson>,
     start: this.at("/swarm/volumes/{name}/backup").post<IdJson>,

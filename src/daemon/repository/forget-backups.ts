@@ -1,6 +1,8 @@
 import { failedPrecondition } from "../../base/errors.ts";
+import { requireComplete } from "../../base/restic/listing.ts";
 import type { Restic } from "../../base/restic/restic.ts";
-import { seriesTags, type VolumeBackup } from "../../model/backups/backup-series.ts";
+import type { SnapshotCache } from "../../base/restic/snapshot-cache.ts";
+import type { VolumeBackup } from "../../model/backups/backup-series.ts";
 import { snapshotsToForget } from "../../model/backups/expiry.ts";
 import { repositoryAccess } from "../../platform/manager/data/repository/access.ts";
 import { noRepositoryError } from "../../platform/manager/data/repository/no-repository.ts";
@@ -10,6 +12,7 @@ import type { StoreView } from "../../store/store-view.ts";
 interface ForgetDeps {
   readonly view: StoreView;
   readonly restic: Restic;
+  readonly snapshotCache: SnapshotCache;
   readonly signal: AbortSignal;
 }
 
@@ -19,7 +22,7 @@ interface ForgetDeps {
 export async function forgetBackups(
   volumeId: string,
   backups: readonly VolumeBackup[],
-  { view, restic, signal }: ForgetDeps,
+  { view, restic, snapshotCache, signal }: ForgetDeps,
 ): Promise<number> {
   const access = repositoryAccess(view);
   if (access === undefined) throw noRepositoryError();
@@ -27,7 +30,7 @@ export async function forgetBackups(
     const message = `volume ${volumeId} still exists, so its backups stay: delete it first with "skep volume rm --cluster ${volumeId}"`;
     throw failedPrecondition(message);
   }
-  const snapshots = await restic.snapshots(access, seriesTags(volumeId), { signal });
+  const snapshots = requireComplete(await snapshotCache.list(restic, access, { signal }));
   // A backup is two snapshots with the same `pair` ID: its data and its completion marker.
   const pairs = new Set(backups.map(({ pair }) => pair));
   const ids = new Set(snapshotsToForget(snapshots, { host: access.host, volumeId, pairs }));

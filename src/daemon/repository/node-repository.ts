@@ -2,8 +2,9 @@ import { Readable } from "node:stream";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
 import { parseHostKeys } from "../../base/restic/access.ts";
+import { requireComplete } from "../../base/restic/listing.ts";
 import type { Restic } from "../../base/restic/restic.ts";
-import { SnapshotCache } from "../../base/restic/snapshot-cache.ts";
+import { listSnapshots, SnapshotCache } from "../../base/restic/snapshot-cache.ts";
 import type { CheckOrder } from "../../gen/skep/CheckOrder.ts";
 import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
 import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
@@ -17,7 +18,6 @@ import {
   chooseSnapshot,
   clusterFile,
   clusterSnapshots,
-  clusterTag,
 } from "../../platform/manager/data/repository/cluster-snapshots.ts";
 import { noRepositoryError } from "../../platform/manager/data/repository/no-repository.ts";
 import { clusterBackupKey } from "../../platform/manager/data/repository/passwords.ts";
@@ -105,11 +105,17 @@ export class NodeRepository implements SwarmRepository {
     await control.requestRepositoryCheck(request);
   }
 
-  async volumeBackups(volumeId: string, signal: AbortSignal): Promise<VolumeBackup[]> {
+  async volumeBackups(
+    volumeId: string,
+    signal: AbortSignal,
+    allowsPartial = false,
+  ): Promise<VolumeBackup[]> {
     await this.get(); // Catches up with the leader.
     const access = repositoryAccess(this.#deps.manager().store.view());
     if (access === undefined) throw noRepositoryError();
-    const snapshots = await this.#snapshotCache.list(this.#deps.restic, access, { signal });
+    const listing = await this.#snapshotCache.list(this.#deps.restic, access, { signal });
+    const advice = 'to use a readable backup, give --at an ID that "skep volume backups" lists';
+    const snapshots = allowsPartial ? listing.readable : requireComplete(listing, advice);
     return backupsAmong(seriesOf(snapshots, volumeId), access);
   }
 
@@ -125,13 +131,18 @@ export class NodeRepository implements SwarmRepository {
     signal: AbortSignal,
   ): Promise<number> {
     const { manager, restic } = this.#deps;
-    return forgetBackups(volumeId, backups, { view: manager().store.view(), restic, signal });
+    const [view, snapshotCache] = [manager().store.view(), this.#snapshotCache];
+    return forgetBackups(volumeId, backups, { view, restic, snapshotCache, signal });
   }
 
-  async savedSwarms(requested: RepositoryAccess, signal: AbortSignal): Promise<ClusterSnapshot[]> {
-    return clusterSnapshots(
-      await this.#deps.restic.snapshots(validateAccess(requested), [clusterTag], { signal }),
-    );
+  async savedSwarms(
+    requested: RepositoryAccess,
+    signal: AbortSignal,
+    allowsPartial = false,
+  ): Promise<ClusterSnapshot[]> {
+    const listing = await listSnapshots(this.#deps.restic, validateAccess(requested), { signal });
+    const advice = "to use a readable backup, give --snapshot an ID that --list shows";
+    return clusterSnapshots(allowsPartial ? listing.readable : requireComplete(listing, advice));
   }
 
   async restore(
@@ -143,7 +154,7 @@ export class NodeRepository implements SwarmRepository {
     const requested = validateAccess(request.access);
     const access = { ...requested, repositoryId: await restic.identify(requested, { signal }) };
     const { id, clusterId } = chooseSnapshot(
-      await this.savedSwarms(access, signal),
+      await this.savedSwarms(access, signal, request.snapshot !== ""),
       request.snapshot,
     );
     const file = await restic.dump(access, id, clusterFile, { signal });

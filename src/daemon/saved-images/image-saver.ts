@@ -3,8 +3,10 @@ import { type Clock, sleep } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import { failedFor } from "../../base/restic/failure.ts";
+import { requireComplete } from "../../base/restic/listing.ts";
 import type { Snapshot } from "../../base/restic/output.ts";
 import type { Restic } from "../../base/restic/restic.ts";
+import { listSnapshots, type SnapshotLister } from "../../base/restic/snapshot-cache.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
 import type { SavedImage } from "../../gen/skep/SavedImage.ts";
@@ -33,7 +35,8 @@ import { packImage } from "./image-archive.ts";
 export interface ImageSaverDeps {
   readonly store: Store;
   readonly isLeader: () => boolean;
-  readonly restic: Pick<Restic, "backup" | "identify" | "snapshots" | "stream" | "removeOwnLocks">;
+  readonly restic: SnapshotLister &
+    Pick<Restic, "backup" | "identify" | "stream" | "removeOwnLocks">;
   readonly identity: IdentitySource;
   readonly clock: Clock;
   readonly log: Logger;
@@ -154,8 +157,7 @@ export class ImageSaver {
     const { restic, store, log } = this.#deps;
     const call = { signal: this.#stop.signal, lockWaitMs };
     const holders = this.#inventory.find(store.view().all("node"), id).map(({ node }) => node);
-    if (holders.length + existingSnapshots.length === 0)
-      return { state: "IMAGE_LOST", saveError: "" };
+    if (holders.length + existingSnapshots.length === 0) return await this.#confirmLoss(access, id);
     // Try managers first, then workers, then existing snapshots.
     const sources = [
       ...holders
@@ -186,6 +188,17 @@ export class ImageSaver {
       }
     }
     return this.#logFailure(reason);
+  }
+
+  // No node asks for a lost image, so a snapshot that restic has only skipped must not count as missing.
+  async #confirmLoss(access: RepositoryAccess, id: string): Promise<Partial<SavedImage>> {
+    try {
+      const listing = await listSnapshots(this.#deps.restic, access, { signal: this.#stop.signal });
+      const isLost = snapshotsOfImage(requireComplete(listing), id).length === 0;
+      return { state: isLost ? "IMAGE_LOST" : "IMAGE_UNSAVED", saveError: "" };
+    } catch (error) {
+      return this.#logFailure(errorMessage(error));
+    }
   }
 
   async *#archiveFrom(node: Node, id: string): AsyncGenerator<Uint8Array> {

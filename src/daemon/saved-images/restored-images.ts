@@ -5,7 +5,9 @@ import { anySignal } from "../../base/async/any-signal.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
+import { incompleteListingError } from "../../base/restic/listing.ts";
 import type { Restic } from "../../base/restic/restic.ts";
+import { listSnapshots, type SnapshotLister } from "../../base/restic/snapshot-cache.ts";
 import { streamChunkBytes } from "../../base/young-garbage.ts";
 import type { DescribeImageRequest } from "../../gen/skep/DescribeImageRequest.ts";
 import type { ImageOffer } from "../../image/peers/image-offer.ts";
@@ -14,8 +16,8 @@ import { imageKey } from "../../model/images/image-key.ts";
 import { repositoryAccess } from "../../platform/manager/data/repository/access.ts";
 import {
   imageFile,
-  imageTags,
   savedImagesOf,
+  snapshotsOfImage,
 } from "../../platform/manager/data/repository/image-snapshots.ts";
 import { noRepositoryError } from "../../platform/manager/data/repository/no-repository.ts";
 import { markImages } from "../../platform/manager/images/saved/record-images.ts";
@@ -27,7 +29,7 @@ import { unpackImage } from "./image-archive.ts";
 
 export interface RestoredImagesDeps {
   readonly store: Store;
-  readonly restic: Pick<Restic, "snapshots" | "stream">;
+  readonly restic: SnapshotLister & Pick<Restic, "stream">;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -140,9 +142,12 @@ export class RestoredImages {
     const access = repositoryAccess(store.view());
     if (access === undefined) throw noRepositoryError();
     await mkdir(folder, { recursive: true, mode: 0o700 });
-    const snapshots = await restic.snapshots(access, imageTags(id), { signal: this.#stop.signal });
-    let failure: unknown = new ClusterError("NOT_FOUND", "it has no snapshot");
-    for (const snapshot of snapshots.reverse()) {
+    const listing = await listSnapshots(restic, access, { signal: this.#stop.signal });
+    let failure: unknown =
+      listing.unreadableIds.length > 0
+        ? incompleteListingError(listing)
+        : new ClusterError("NOT_FOUND", "it has no snapshot");
+    for (const snapshot of snapshotsOfImage(listing.readable, id)) {
       const ended = new AbortController();
       const signal = anySignal(this.#stop.signal, ended.signal);
       watchFreeSpace(folder, clock, signal).catch((error: unknown) => ended.abort(error));

@@ -1,7 +1,15 @@
+import type { CompleteSnapshots } from "../../base/restic/listing.ts";
 import type { Snapshot } from "../../base/restic/output.ts";
-import { holdsAmong } from "./holds.ts";
+import { hasUnknownPredecessor, holdsAmong } from "./holds.ts";
 import { expiredBackups, type Retention } from "./retention.ts";
-import { isReceipt, orderOf, pairsOf, type SnapshotPair, tagOf } from "./snapshot-tags.ts";
+import {
+  isReceipt,
+  orderOf,
+  pairsOf,
+  type SnapshotPair,
+  stagingTag,
+  tagOf,
+} from "./snapshot-tags.ts";
 
 /** A backup is a pair of restic snapshots: the data, and a "receipt" that marks it as complete. */
 export interface ExpiryRules {
@@ -16,9 +24,9 @@ export interface ExpiryRules {
 
 /**
  * The ids of the snapshots to remove after a successful backup: expired backups of the same volume, and unpaired
- * snapshots of interrupted backups. Receipts are listed first. `snapshots` must cover all volumes.
+ * snapshots of interrupted backups. Receipts are listed first.
  */
-export function expiredSnapshotIds(snapshots: readonly Snapshot[], rules: ExpiryRules): string[] {
+export function expiredSnapshotIds(snapshots: CompleteSnapshots, rules: ExpiryRules): string[] {
   const ownSnapshots = snapshots.filter(({ host }) => host === rules.host);
   const series = seriesUpTo(ownSnapshots, rules.snapshotId);
   const complete = pairsOf(series).map(({ data, receipt }) => ({
@@ -27,7 +35,7 @@ export function expiredSnapshotIds(snapshots: readonly Snapshot[], rules: Expiry
     timeMs: data.timeMs,
   }));
   const latest = complete.findLast(({ data }) => data.id.startsWith(rules.snapshotId));
-  if (latest === undefined) return [];
+  if (latest === undefined || hasUnknownPredecessor(latest.receipt)) return [];
   // A stack that reuses a volume name must not expire the backups of the previous owner. "" is a backup without a
   // recorded owner.
   const stacks = ["", tagOf(latest.receipt, "stack")];
@@ -50,7 +58,7 @@ export function expiredSnapshotIds(snapshots: readonly Snapshot[], rules: Expiry
 
 /** The ids of this swarm's snapshots to remove for a deleted volume: the chosen backups, and all unpaired snapshots. */
 export function snapshotsToForget(
-  snapshots: readonly Snapshot[],
+  snapshots: CompleteSnapshots,
   chosen: { readonly host: string; readonly volumeId: string; readonly pairs: ReadonlySet<string> },
 ): string[] {
   const series = snapshots.filter(
@@ -65,6 +73,18 @@ export function snapshotsToForget(
       (snapshot) =>
         chosen.pairs.has(tagOf(snapshot, "pair")) || !complete.has(tagOf(snapshot, "pair")),
     )
+    .map(({ id }) => id);
+}
+
+/** The ids of the staging snapshots of `host` that no running backup may use. */
+export function unusedStagingIds(
+  snapshots: readonly Snapshot[],
+  host: string,
+  isBackupRunning: (volumeId: string) => boolean,
+): string[] {
+  return snapshots
+    .filter((snapshot) => snapshot.host === host && snapshot.tags.includes(stagingTag))
+    .filter((snapshot) => !isBackupRunning(tagOf(snapshot, "volume")))
     .map(({ id }) => id);
 }
 

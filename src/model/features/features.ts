@@ -255,6 +255,7 @@ const rows = {
   "verified-moves": { title: "verified moves of volumes", since: "0.8.0" },
   "clock-reset": { title: "resets of the swarm's clock", since: "0.8.0" },
   "stale-copies": { title: "reading stale copies of volumes", since: "0.8.0" },
+  "complete-listings": { title: "expiry only from complete lists of backups", since: "0.8.0" },
   "project-files": {
     title: "files and folders of projects",
     since: "0.4.0",

@@ -47,8 +47,15 @@ export interface SwarmRepository {
    * finished.
    */
   check(request: CheckOrder): Promise<void>;
-  /** Managers only. The complete backups of a volume, or of all for "", oldest first. */
-  volumeBackups(volumeId: string, signal: AbortSignal): Promise<readonly VolumeBackup[]>;
+  /**
+   * Managers only. The complete backups of a volume, or of all for "", oldest first. Throws DATA_LOSS if any snapshot
+   * is unreadable, since it may be the latest backup, unless `allowsPartial` is set.
+   */
+  volumeBackups(
+    volumeId: string,
+    signal: AbortSignal,
+    allowsPartial?: boolean,
+  ): Promise<readonly VolumeBackup[]>;
   /** Managers only. Reads one path of a backup that `volumeBackups` has listed. */
   openBackup(backup: VolumeBackup, path: string, signal: AbortSignal): Promise<BackupFile>;
   /**
@@ -60,8 +67,12 @@ export interface SwarmRepository {
     backups: readonly VolumeBackup[],
     signal: AbortSignal,
   ): Promise<number>;
-  /** Works without a swarm. */
-  savedSwarms(access: RepositoryAccess, signal: AbortSignal): Promise<readonly SavedSwarm[]>;
+  /** Works without a swarm. Treats unreadable snapshots like `volumeBackups`. */
+  savedSwarms(
+    access: RepositoryAccess,
+    signal: AbortSignal,
+    allowsPartial?: boolean,
+  ): Promise<readonly SavedSwarm[]>;
   /** Like `restoreSwarm`. The swarm then uses the repository through the given access. */
   restore(
     request: RestoreFromRepository,

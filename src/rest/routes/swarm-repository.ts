@@ -56,7 +56,8 @@ async function check(request: RestRequest, { backend }: RestContext): Promise<Re
 
 async function list(request: RestRequest, { backend }: RestContext): Promise<Reply> {
   const access = readRepositoryAccess(new JsonObject(await readJson(request)));
-  const saved = await backend.node.repository.savedSwarms(access, request.signal);
+  const isPartial = queryFlag(request.query, "partial");
+  const saved = await backend.node.repository.savedSwarms(access, request.signal, isPartial);
   return ok(
     saved.map(({ id, timeMs, host, manager }): SavedSwarmJson => {
       return { Snapshot: id, Time: millisJson(timeMs), Host: host, Manager: manager };

@@ -56,7 +56,8 @@ const pathLengthMax = 4096;
 const rfc3339Pattern = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{1,9})?(Z|[+-]\d\d:\d\d)$/;
 
 async function list(request: RestRequest, { backend }: RestContext): Promise<Reply> {
-  const call = backend.node.repository.volumeBackups(volumeNameParam(request), request.signal);
+  const [id, isPartial] = [volumeNameParam(request), queryFlag(request.query, "partial")];
+  const call = backend.node.repository.volumeBackups(id, request.signal, isPartial);
   const all = queryFlag(request.query, "all");
   const backups = await volumeCall(call);
   // A foreign backup is one that another swarm has written to the same repository.
@@ -196,7 +197,11 @@ async function findRequestedBackup(
   { backend }: RestContext,
 ): Promise<VolumeBackup> {
   const [ref, choice] = [volumeNameParam(request), choiceOf(request.query)];
-  const backups = await backend.node.repository.volumeBackups(ref, request.signal);
+  const backups = await backend.node.repository.volumeBackups(
+    ref,
+    request.signal,
+    choice.id !== undefined,
+  );
   return withNoBackupReason(() => chooseBackup(ref, backups, choice));
 }
 
@@ -205,7 +210,8 @@ async function findRequestedBackupSet(
   { backend }: RestContext,
 ): Promise<[VolumeBackup, ...VolumeBackup[]]> {
   const [ref, choice] = [volumeNameParam(request), choiceOf(request.query)];
-  const listBackups = (id: string) => backend.node.repository.volumeBackups(id, request.signal);
+  const listBackups = (id: string) =>
+    backend.node.repository.volumeBackups(id, request.signal, choice.id !== undefined);
   const all = [...(await listBackups(ref))];
   // Older backup sets may include volumes of other stacks. Skip those that the caller may not read.
   const forbiddenIds = new Set<string>();

@@ -10,6 +10,7 @@ import { systemRandom as random } from "../../../src/base/random.ts";
 import { Restic } from "../../../src/base/restic/restic.ts";
 import { SnapshotCache } from "../../../src/base/restic/snapshot-cache.ts";
 import { ImageSaver } from "../../../src/daemon/saved-images/image-saver.ts";
+import { stagingTag } from "../../../src/model/backups/snapshot-tags.ts";
 import { toDuration, toTimestamp } from "../../../src/model/time.ts";
 import { HealthLoop } from "../../../src/platform/manager/data/backups/health/health-loop.ts";
 import { noBackups } from "../../../src/platform/manager/data/backups/plan-backup.ts";
@@ -120,6 +121,8 @@ async function setRepository(): Promise<void> {
   );
   const source = { file: imageFile, content: () => Readable.from([Buffer.from("image")]) };
   await restic.backup(access(), { source, tags: imageTags(image.id) }, { signal });
+  // A node has left this behind.
+  await restic.backup(access(), { source, tags: [stagingTag, "volume=a"] }, { signal });
 }
 
 /** Does what a node does on the leader's order, and records the result. */
@@ -218,6 +221,7 @@ describe("an idle swarm with a repository on S3", function () {
       s3.requests.some((request) => request.startsWith("DELETE /bucket/data/")),
       "it has pruned",
     );
+    assert.deepEqual(await node.snapshots(access(), [stagingTag], { signal }), []);
   });
 
   it("makes under 1,000 requests an hour for a backup every five minutes, which the leader expires", async () => {

@@ -16,6 +16,7 @@ import type {
   PartReport,
   VolumePart,
 } from "../../../src/platform/worker/volumes/commands/volume-part.ts";
+import { completeListing } from "../../support/volumes/complete-listing.ts";
 import { runCommand } from "./stand-ins/commands.ts";
 
 /** Stands in for restic's. Each backup is the subfolder with its id. */
@@ -56,7 +57,12 @@ export class CopiedBackups implements VolumePart {
     const { snapshots } = this.#repository;
     const retention = parseRetention(keep);
     if (retention === undefined) return;
-    const expired = expiredSnapshotIds(snapshots, { host: "", snapshotId, retention, confirmedMs });
+    const expired = expiredSnapshotIds(completeListing(snapshots), {
+      host: "",
+      snapshotId,
+      retention,
+      confirmedMs,
+    });
     snapshots.splice(0, Infinity, ...snapshots.filter(({ id }) => !expired.includes(id)));
   }
 

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import { must } from "../../../src/base/assert.ts";
 import type { ResticAccess } from "../../../src/base/restic/access.ts";
+import { completeSnapshots } from "../../../src/base/restic/listing.ts";
 import type { Maintenance } from "../../../src/base/restic/maintenance.ts";
 import {
   parseSnapshots,
@@ -7,7 +9,7 @@ import {
   type Snapshot,
 } from "../../../src/base/restic/output.ts";
 import type { Restic } from "../../../src/base/restic/restic.ts";
-import { SnapshotCache } from "../../../src/base/restic/snapshot-cache.ts";
+import { listSnapshots, SnapshotCache } from "../../../src/base/restic/snapshot-cache.ts";
 
 const range = (from: number, to: number): Snapshot[] =>
   Array.from({ length: to - from }, (_, at) => ({
@@ -29,11 +31,12 @@ describe("a long list of snapshots", () => {
   for (const [name, next, wantRead] of cases) {
     it(name, async () => {
       let [stored, read] = [range(1, 3000), 0];
-      const maintenance: Pick<Maintenance, "snapshotIds"> = {
+      const maintenance: Pick<Maintenance, "snapshotIds" | "evictSnapshots"> = {
+        evictSnapshots: async () => {},
         snapshotIds: async () => stored.map(({ id }) => id),
       };
       const snapshots: Restic["snapshots"] = async (_access, _tags, _call, ids) => {
-        const found = stored.filter(({ id }) => ids?.includes(id) ?? true);
+        const found = stored.filter(({ id }) => !ids?.length || ids.includes(id));
         read += found.length;
         return found;
       };
@@ -46,7 +49,7 @@ describe("a long list of snapshots", () => {
         );
       await list();
       [stored, read] = [next, 0];
-      assert.deepEqual(await list(), next);
+      assert.deepEqual(await list(), { readable: next, unreadableIds: [] });
       assert.equal(read, wantRead);
     });
   }
@@ -58,4 +61,37 @@ describe("a long list of snapshots", () => {
     );
     assert.deepEqual(await parseSnapshotsInBatches(Buffer.from(json)), parseSnapshots(json));
   });
+});
+
+describe("a listing of snapshots", () => {
+  // Each character is a snapshot. Restic's runs answer in turn: a list of the ids, then what could be read.
+  const cases: [name: string, answers: string[], readable: string, unreadable: string][] = [
+    ["is complete if each id was read", ["123", "123"], "123", ""],
+    ["is complete for an empty repository", [""], "", ""],
+    ["leaves out what was added after the ids were listed", ["12", "124"], "12", ""],
+    ["reads again what a dropped connection has cut off", ["123", "1", "123", "23"], "123", ""],
+    ["follows a backup that has replaced another", ["12", "34", "34", "34"], "34", ""],
+    ["does not miss what was forgotten meanwhile", ["123", "13", "13"], "13", ""],
+    ["names what was skipped twice", ["123", "13", "123", ""], "13", "2"],
+    ["gives up after three reads", ["1", "", "2", "", "3", ""], "", "3"],
+  ];
+  for (const [name, answers, readable, unreadable] of cases) {
+    it(name, async () => {
+      const left = [...answers];
+      const next = () => [...must(left.shift(), "another answer")];
+      const restic = {
+        maintenance: {
+          snapshotIds: async () => next(),
+          evictSnapshots: async () => {},
+        } as unknown as Maintenance,
+        snapshots: async () => next().flatMap((id) => range(Number(id), Number(id) + 1)),
+      };
+      const listing = await listSnapshots(restic, {} as ResticAccess, new AbortController());
+      assert.deepEqual(
+        [listing.readable.map(({ id }) => id).join(""), listing.unreadableIds.join(""), left],
+        [readable, unreadable, []],
+      );
+      assert.equal(completeSnapshots(listing) === undefined, unreadable !== "");
+    });
+  }
 });

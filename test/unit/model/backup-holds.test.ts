@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import type { Snapshot } from "../../../src/base/restic/output.ts";
 import { backupsAmong, dataTags, receiptTags } from "../../../src/model/backups/backup-series.ts";
 import { expiredSnapshotIds } from "../../../src/model/backups/expiry.ts";
-import { holdTags } from "../../../src/model/backups/holds.ts";
+import { holdTags, unreadablePlaceholder } from "../../../src/model/backups/holds.ts";
 import { orderTag } from "../../../src/model/backups/snapshot-tags.ts";
+import { completeListing } from "../../support/volumes/complete-listing.ts";
 
 /** A backup of the volumes "data" and "wal". Only the first changes. */
 interface Step {
@@ -14,11 +15,14 @@ interface Step {
   readonly dataId?: string;
   readonly stack?: string;
   readonly isOldNode?: boolean;
+  /** The node can read none of the earlier snapshots. */
+  readonly isBlind?: boolean;
 }
 
 const msOf = (day: number) => Date.UTC(2026, 0, 1 + day);
 
-function saved(earlier: Snapshot[], volumeId: string, index: number, step: Step): Snapshot[] {
+function saved(all: Snapshot[], volumeId: string, index: number, step: Step): Snapshot[] {
+  const earlier = step.isBlind ? [unreadablePlaceholder("us")] : all;
   const { day = index, clock = day, stack = "" } = step;
   const { bytes = 100, dataId = "first" } = volumeId === "data" ? step : {};
   const [pair, timeMs] = [String(index), msOf(clock)];
@@ -43,7 +47,7 @@ function saved(earlier: Snapshot[], volumeId: string, index: number, step: Step)
 }
 
 describe("the backups that stay when one is to be kept", () => {
-  const [wiped, old] = [{ bytes: 0 }, { isOldNode: true }];
+  const [wiped, old, blind] = [{ bytes: 0 }, { isOldNode: true }, { isBlind: true }];
   const cases: [name: string, steps: Step[], want: number[]][] = [
     ["are only the last while the size varies a little", [{}, { bytes: 60 }, { bytes: 900 }], [2]],
     ["include the last before a wipe", [{}, {}, wiped, wiped, wiped], [1, 4]],
@@ -58,6 +62,18 @@ describe("the backups that stay when one is to be kept", () => {
       [old, old, { ...old, ...wiped }, { ...old, ...wiped }],
       [1, 3],
     ],
+    ["are all until a backup has seen a complete list", [{}, blind, blind], [0, 1, 2]],
+    ["are only the last after that", [{}, blind, {}], [2]],
+    [
+      "include the last before a wipe, if it was unreadable",
+      [{}, { ...wiped, ...blind }, wiped, wiped],
+      [0, 3],
+    ],
+    [
+      "include one whose hold was unreadable",
+      [{}, wiped, { ...wiped, ...blind }, wiped, wiped],
+      [0, 4],
+    ],
     ["include those of a former owner", [{ stack: "a" }, { stack: "b" }, { stack: "b" }], [0, 2]],
   ];
   for (const [name, steps, want] of cases) {
@@ -69,7 +85,7 @@ describe("the backups that stay when one is to be kept", () => {
         const retention = new Map([["last", 1]] as const);
         const rules = { host: "us", retention, confirmedMs: msOf(step.day ?? index) };
         const gone = volumeIds.flatMap((id) =>
-          expiredSnapshotIds(all, { ...rules, snapshotId: `${id}${index}` }),
+          expiredSnapshotIds(completeListing(all), { ...rules, snapshotId: `${id}${index}` }),
         );
         all = all.filter(({ id }) => !gone.includes(id)).sort((a, b) => a.timeMs - b.timeMs);
       }

@@ -12,6 +12,7 @@ import {
 import { chooseBackupSet } from "../../../src/model/backups/backup-set.ts";
 import { expiredSnapshotIds } from "../../../src/model/backups/expiry.ts";
 import { expiredBackups, parseRetention } from "../../../src/model/backups/retention.ts";
+import { completeListing } from "../../support/volumes/complete-listing.ts";
 
 const hosts = { host: "us", earlierHosts: ["parent"] };
 const rules = (text: string) => must(parseRetention(text), text);
@@ -120,13 +121,16 @@ describe("the retention of backups", () => {
   ];
   for (const [name, others, want] of series) {
     it(name, () => {
-      assert.deepEqual(expiredSnapshotIds([...others, ...backup("new", 5)], keepOne), want);
+      assert.deepEqual(
+        expiredSnapshotIds(completeListing([...others, ...backup("new", 5)]), keepOne),
+        want,
+      );
     });
   }
 
   it("removes nothing unless the new backup is complete", () => {
     const snapshots = [...backup("a", 1), ...backup("b", 2), backup("new", 5)[0]];
-    assert.deepEqual(expiredSnapshotIds(snapshots, keepOne), []);
+    assert.deepEqual(expiredSnapshotIds(completeListing(snapshots), keepOne), []);
   });
 });
 

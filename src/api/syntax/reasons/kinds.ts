@@ -76,6 +76,8 @@ export type ErrorReason =
   | "out-of-date"
   | "stack-changed"
   | "in-use"
+  /** Some snapshots in the repository for backups cannot be read. */
+  | "incomplete-listing"
   /** A service needs the volume, which has data. */
   | "service-data"
   /** A service needs the volume, which is empty. */

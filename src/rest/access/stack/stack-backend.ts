@@ -57,9 +57,9 @@ export function stackBackend({ cluster, node, journal }: Backend, deployer: Depl
       node.repository,
       {
         warnings: () => node.repository.warnings(problemFilterFor(deployer)),
-        volumeBackups: (id, signal) =>
+        volumeBackups: (id, ...rest) =>
           listPermittedBackups(cluster, deployer, id, () =>
-            node.repository.volumeBackups(id, signal),
+            node.repository.volumeBackups(id, ...rest),
           ),
         openBackup: (...args) => node.repository.openBackup(...args), // Authorized when the route lists the backups.
       },

@@ -1,5 +1,6 @@
 import { ClusterError, invalidArgument } from "../../../../base/errors.ts";
 import { lastOfEach } from "../../../../base/lists.ts";
+import type { CompleteSnapshots } from "../../../../base/restic/listing.ts";
 import type { Snapshot } from "../../../../base/restic/output.ts";
 import { forwardStepMinMs } from "../../../../model/agreed-time.ts";
 import { recentBackupsMs } from "../../../../model/backups/retention.ts";
@@ -47,10 +48,10 @@ export function clusterSnapshots(snapshots: readonly Snapshot[]): ClusterSnapsho
  * `keepDays` most recent days that have any. A gap in the backups or a wrong clock therefore cannot expire them all.
  */
 export function expiredSnapshots(
-  snapshots: readonly ClusterSnapshot[],
+  snapshots: CompleteSnapshots,
   { host, keepDays, nowMs }: { host: string; keepDays: number; nowMs: number },
 ): string[] {
-  const hostSnapshots = snapshots.filter((snapshot) => snapshot.host === host);
+  const hostSnapshots = clusterSnapshots(snapshots).filter((snapshot) => snapshot.host === host);
   const lastOfDay = new Map<number, string>();
   for (const { id, timeMs } of hostSnapshots.toReversed()) {
     // A date that is not confirmed yet must not use up a day. Such a backup is retained as a recent one.

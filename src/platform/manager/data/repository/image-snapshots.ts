@@ -1,3 +1,4 @@
+import type { CompleteSnapshots } from "../../../../base/restic/listing.ts";
 import type { Snapshot } from "../../../../base/restic/output.ts";
 import type { SavedImage } from "../../../../gen/skep/SavedImage.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
@@ -34,7 +35,7 @@ export function snapshotsOfImage(snapshots: readonly Snapshot[], id: string): Sn
  * irrelevant.
  */
 export function expiredImages(
-  snapshots: readonly Snapshot[],
+  snapshots: CompleteSnapshots,
   host: string,
   needed: readonly Pick<SavedImage, "id">[],
 ): string[] {

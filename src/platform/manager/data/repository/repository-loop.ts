@@ -3,7 +3,9 @@ import { errorMessage } from "../../../../base/errors.ts";
 import type { Logger } from "../../../../base/log.ts";
 import type { Random } from "../../../../base/random.ts";
 import { failedFor } from "../../../../base/restic/failure.ts";
+import { requireComplete } from "../../../../base/restic/listing.ts";
 import type { Restic } from "../../../../base/restic/restic.ts";
+import { SnapshotCache, type SnapshotLister } from "../../../../base/restic/snapshot-cache.ts";
 import { skepVersion } from "../../../../base/version.ts";
 import type { Repository } from "../../../../gen/skep/Repository.ts";
 import type { RepositoryAccess } from "../../../../gen/skep/RepositoryAccess.ts";
@@ -11,16 +13,11 @@ import type { RepositorySpec } from "../../../../gen/skep/RepositorySpec.ts";
 import type { RepositoryStatus } from "../../../../gen/skep/RepositoryStatus.ts";
 import { writeBackup } from "../../../../manager/recovery/backup.ts";
 import { clockAheadMs, confirmedMs } from "../../../../model/agreed-time.ts";
+import { unusedStagingIds } from "../../../../model/backups/expiry.ts";
 import { timestampMs, toTimestamp } from "../../../../model/time.ts";
 import type { Store } from "../../../../store/store.ts";
 import { ownerAccess, repositoryAccess } from "./access.ts";
-import {
-  clusterFile,
-  clusterSnapshots,
-  clusterTag,
-  expiredSnapshots,
-  tagsOf,
-} from "./cluster-snapshots.ts";
+import { clusterFile, expiredSnapshots, tagsOf } from "./cluster-snapshots.ts";
 import { expiredImages, imageReferenceTags, savedImagesOf } from "./image-snapshots.ts";
 import { clusterBackupKey } from "./passwords.ts";
 import {
@@ -35,7 +32,7 @@ export interface RepositoryLoopDeps {
   readonly nodeId: string;
   readonly store: Store;
   readonly isLeader: () => boolean;
-  readonly restic: Pick<Restic, "backup" | "snapshots" | "forget" | "prune" | "removeOwnLocks">;
+  readonly restic: SnapshotLister & Pick<Restic, "backup" | "forget" | "prune" | "removeOwnLocks">;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -170,19 +167,23 @@ export class RepositoryLoop {
   }
 
   async #prune(repository: Repository, access: RepositoryAccess): Promise<void> {
-    const { restic, log } = this.#deps;
+    const { restic, store, log } = this.#deps;
     // Do not wait for the lock: volume backups have priority, and the prune is retried a few minutes later.
     const call = { signal: this.#stop.signal, lockWaitMs: 0 };
+    const cache = new SnapshotCache();
+    const list = async () => requireComplete(await cache.list(restic, access, call));
     try {
-      const all = clusterSnapshots(await restic.snapshots(access, [clusterTag], call));
+      const all = await list();
       const keepDays = repository.spec?.clusterKeepDays ?? 1;
       // `#nowMs()` relies on this node's clock, which may have jumped ahead. Deletion therefore uses the last time that
       // the nodes agreed on and stored. That time is up to an hour old, but has certainly passed.
-      const nowMs = confirmedMs(this.#deps.store.view());
+      const nowMs = confirmedMs(store.view());
       const expired = expiredSnapshots(all, { host: access.host, keepDays, nowMs });
-      await restic.forget(access, expired, call);
-      const remaining = await restic.snapshots(access, [], call);
-      const needed = savedImagesOf(this.#deps.store.view());
+      const isBackupRunning = (id: string) => Boolean(store.view().get("volume", id)?.backups?.run);
+      const staging = unusedStagingIds(all, access.host, isBackupRunning);
+      await restic.forget(access, [...expired, ...staging], call);
+      const remaining = await list();
+      const needed = savedImagesOf(store.view());
       await restic.forget(access, expiredImages(remaining, access.host, needed), call);
       await restic.prune(access, call);
       await this.#record(repository, { prunedAt: toTimestamp(this.#nowMs()), pruneError: "" });

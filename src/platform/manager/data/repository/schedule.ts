@@ -46,8 +46,8 @@ export function nextJob(
     hasPassed(timestampMs(status?.backupAt), swarmIntervalMs(spec)) ||
     (isChanged && hasPassed(state.changedAtMs, settleMs));
   if (isDue && hasPassed(state.triedBackupAtMs, backupGapMs)) return "backup";
-  const mayPrune =
-    !status?.backupError && !status?.damage && hasPassed(state.triedPruneAtMs, pruneGapMs);
+  const isSound = !status?.backupError && !status?.damage && !status?.unreadableSnapshots;
+  const mayPrune = isSound && hasPassed(state.triedPruneAtMs, pruneGapMs);
   return mayPrune && hasPassed(timestampMs(status?.prunedAt), pruneEveryMs) ? "prune" : undefined;
 }
 

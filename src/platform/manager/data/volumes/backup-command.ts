@@ -47,7 +47,8 @@ export function retentionRuleOf(view: StoreView, { labels }: Volume): string | u
   const isRestoreRunning = [...view.all("volume")].some(
     ({ transfer, backups }) => transfer?.kind === "TRANSFER_RESTORE" || backups?.verification?.run,
   );
-  if (isRestoreRunning || view.cluster()?.repository?.status?.damage) return undefined;
+  const { damage, unreadableSnapshots } = view.cluster()?.repository?.status ?? {};
+  if (isRestoreRunning || damage || unreadableSnapshots) return undefined;
   return volumeSettingsIn(labels).keep ?? "";
 }
 
@@ -63,8 +64,7 @@ function parentSnapshotOf(view: StoreView, { backups }: Volume): string {
 function retentionRuleForNode(view: StoreView, volume: Volume, nodeId: string): string {
   const rule = retentionRuleOf(view, volume) ?? "";
   const retention = parseRetention(rule);
-  // A retention hold is a tag in the repository that protects the last backup before a data loss. Nodes without this
-  // feature ignore the tag, and could delete that backup.
-  const knowsHolds = hasFeature(view.get("node", nodeId)?.description ?? null, "agreed-time");
-  return knowsHolds && retention !== undefined && isFixedCount(retention) ? rule : "";
+  // A node without this feature deletes the rest of a backup if restic skips one of its two snapshots.
+  const mayExpire = hasFeature(view.get("node", nodeId)?.description ?? null, "complete-listings");
+  return mayExpire && retention !== undefined && isFixedCount(retention) ? rule : "";
 }

@@ -39,11 +39,14 @@ export function volumeBackupProblems(view: StoreView, volume: Volume, nowMs: num
 
 /** Reports a backup repository that is missing, damaged, or could not be checked. */
 export function repositoryProblems(view: StoreView): Problem[] {
-  const { isGone, listError, damage, checkError } = view.cluster()?.repository?.status ?? {};
+  const { isGone, listError, unreadableSnapshots, damage, checkError } =
+    view.cluster()?.repository?.status ?? {};
   const why = '"skep swarm repository show" says why';
   const accessFault = (): string | undefined => {
     if (isGone)
       return 'is gone or was replaced: bring it back, or run "skep swarm repository set" to make all backups again';
+    if (listError && unreadableSnapshots)
+      return 'has unreadable snapshots, so no backup expires and a restore needs --at: for their files, run "skep swarm repository show"';
     if (listError) return `cannot be read: ${why}`;
     return checkError && `could not be checked: ${why}`;
   };

@@ -1,11 +1,14 @@
 import type { Snapshot } from "../../../../base/restic/output.ts";
 import type { Restic } from "../../../../base/restic/restic.ts";
-import { seriesTags } from "../../../../model/backups/backup-series.ts";
+import { listSnapshots } from "../../../../base/restic/snapshot-cache.ts";
+import { seriesOf } from "../../../../model/backups/backup-series.ts";
+import { hasUnknownPredecessor, unreadablePlaceholder } from "../../../../model/backups/holds.ts";
 import type { BackupJob } from "./backup-job.ts";
 
 /**
  * Lists at least the last backup of each volume in the job, which carries the volume's highest sequence number and all
  * its retention holds. `latestIds` are the snapshots of those backups, or empty unless all of them are known.
+ * Unreadable snapshots do not stop a backup: the list then has a placeholder for them.
  */
 export async function listEarlierSnapshots(
   { access, signal }: BackupJob,
@@ -14,8 +17,10 @@ export async function listEarlierSnapshots(
 ): Promise<Snapshot[]> {
   if (latestIds.length > 0) {
     const found = await restic.snapshots(access, [], { signal }, latestIds);
-    if (found.length === latestIds.length) return found;
+    if (found.length === latestIds.length && !found.some(hasUnknownPredecessor)) return found;
   }
+  const { readable, unreadableIds } = await listSnapshots(restic, access, { signal });
   const allVolumes = "";
-  return await restic.snapshots(access, seriesTags(allVolumes), { signal });
+  const earlier = seriesOf(readable, allVolumes);
+  return unreadableIds.length === 0 ? earlier : [unreadablePlaceholder(access.host), ...earlier];
 }

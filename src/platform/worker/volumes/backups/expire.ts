@@ -1,4 +1,5 @@
 import { errorMessage } from "../../../../base/errors.ts";
+import { requireComplete } from "../../../../base/restic/listing.ts";
 import type { Restic } from "../../../../base/restic/restic.ts";
 import type { SnapshotCache } from "../../../../base/restic/snapshot-cache.ts";
 import { expiredSnapshotIds } from "../../../../model/backups/expiry.ts";
@@ -15,7 +16,7 @@ export async function expire(
   if (retention === undefined) return "";
   onProgress("BACKUP_EXPIRING");
   try {
-    const snapshots = await snapshotCache.list(restic, access, { signal });
+    const snapshots = requireComplete(await snapshotCache.list(restic, access, { signal }));
     // Read the command again: the leader may have withdrawn the retention policy (`keep`) during the listing.
     const { keep, confirmedMs = 0 } = command();
     const rules = { host: access.host, snapshotId, retention, confirmedMs };

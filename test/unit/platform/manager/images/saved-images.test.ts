@@ -14,6 +14,7 @@ import { planImages } from "../../../../../src/platform/manager/images/saved/pla
 import { imageRecorder } from "../../../../../src/platform/manager/images/saved/record-images.ts";
 import { aCluster, aService, aServiceSpec } from "../../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../../support/fakes/memory-proposer.ts";
+import { completeListing } from "../../../../support/volumes/complete-listing.ts";
 import { down, made, node, pulled } from "./nodes.ts";
 
 function clusterOf(image: string, nodes: Node[], images: SavedImageInput[]) {
@@ -102,7 +103,7 @@ describe("the images that the repository must have", () => {
       snapshot("4", "other", imageTags(image("4").id)),
       snapshot("swarm", "own", imageReferenceTags([image("2")])),
     ];
-    assert.deepEqual(expiredImages(all, "own", [image("1")]), ["3"]);
+    assert.deepEqual(expiredImages(completeListing(all), "own", [image("1")]), ["3"]);
   });
 });
 

@@ -5,7 +5,7 @@ import type { Snapshot } from "../../../../../base/restic/output.ts";
 import type { DamagedSnapshot } from "../../../../../gen/skep/DamagedSnapshot.ts";
 import type { RepositoryDamage } from "../../../../../gen/skep/RepositoryDamage.ts";
 import type { RepositoryStatus } from "../../../../../gen/skep/RepositoryStatus.ts";
-import { isReceipt, tagOf } from "../../../../../model/backups/snapshot-tags.ts";
+import { isReceipt, stagingTag, tagOf } from "../../../../../model/backups/snapshot-tags.ts";
 import { toTimestamp } from "../../../../../model/time.ts";
 import type { StoreView } from "../../../../../store/store-view.ts";
 import { clusterTag } from "../../repository/cluster-snapshots.ts";
@@ -59,7 +59,7 @@ async function findDamage(
   return undefined;
 }
 
-// Returns the damage that remains. Deletes nothing unless the user's request allows it.
+// Returns the damage that remains. Deletes no backup unless the user's request allows it.
 async function repair(
   job: HealthJob,
   { request, shares }: CheckPlan,
@@ -87,7 +87,10 @@ async function repair(
   if (initial.hasWrongIndex || (isNew && files.length === 0)) await backUpEverything(job);
   if (files.length > 0) return { ...damage, text: found.text, files };
   const incomplete = await findIncomplete(job);
-  const removed = incomplete.filter(({ host }) => request?.forgets && host === access.host);
+  // A staging snapshot is no backup, so nobody needs what is left of it.
+  const removed = incomplete.filter(
+    ({ host, tags }) => host === access.host && (request?.forgets || tags.includes(stagingTag)),
+  );
   await restic.forget(
     access,
     removed.map(({ id }) => id),
@@ -142,7 +145,7 @@ async function findIncomplete({ restic, access, signal }: HealthJob): Promise<Sn
 
 function describeSnapshot(snapshot: Snapshot, ownHost: string): DamagedSnapshot {
   const { id, timeMs, host, tags, paths } = snapshot;
-  const volume = tagOf(snapshot, "volume");
+  const volume = tags.includes(stagingTag) ? "" : tagOf(snapshot, "volume");
   const other = tags.includes(clusterTag) ? "the swarm" : (tags[0] ?? paths[0] ?? "").slice(0, 100);
   // A receipt is the small snapshot that marks a backup as complete.
   const content =

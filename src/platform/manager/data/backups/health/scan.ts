@@ -1,7 +1,12 @@
 import { sleep } from "../../../../../base/clock.ts";
 import { errorMessage } from "../../../../../base/errors.ts";
 import { failedFor } from "../../../../../base/restic/failure.ts";
-import type { Snapshot } from "../../../../../base/restic/output.ts";
+import {
+  type CompleteSnapshots,
+  completeSnapshots,
+  incompleteListingError,
+  type SnapshotListing,
+} from "../../../../../base/restic/listing.ts";
 import { SnapshotCache } from "../../../../../base/restic/snapshot-cache.ts";
 import type { Volume } from "../../../../../gen/skep/Volume.ts";
 import { confirmedMs } from "../../../../../model/agreed-time.ts";
@@ -40,7 +45,7 @@ export class RepositoryScan {
   #failedListings = 0;
   #failedRemovals = 0;
 
-  /** Whether the last listing has failed. */
+  /** Whether the last listing has failed or was incomplete. */
   get hasFailed(): boolean {
     return this.#failedListings > 0;
   }
@@ -52,8 +57,10 @@ export class RepositoryScan {
     const volumes = [...view.all("volume")];
     const lastIds = new Map(volumes.map((volume) => [volume.id, lastIdOf(volume)]));
     const isUnchanged = (volume: Volume) => lastIds.get(volume.id) === lastIdOf(volume);
-    const snapshots = await this.#list(job).catch((error) => this.#recordFailure(job, error));
-    if (snapshots === undefined) return;
+    const listing = await this.#list(job).catch((error) => this.#recordFailure(job, error));
+    if (listing === undefined) return;
+    const snapshots = completeSnapshots(listing);
+    if (snapshots === undefined) return await this.#recordUnreadable(job, listing);
     this.#failedListings = 0;
     const found = new Map<string, ListedBackups>();
     for (const volume of volumes.filter(({ backups }) => backups?.result)) {
@@ -61,7 +68,9 @@ export class RepositoryScan {
       await sleep(job.clock, 0, job.signal); // Yield to the event loop.
     }
     await commit(job, (tx) => {
-      if (repositoryStatusOf(tx)?.listError) writeStatus(tx, { listError: "", isGone: false });
+      const { listError, unreadableSnapshots } = repositoryStatusOf(tx) ?? {};
+      if (listError || unreadableSnapshots)
+        writeStatus(tx, { listError: "", isGone: false, unreadableSnapshots: 0 });
       // A running backup may have expired the last one already.
       writeBackups(tx, (backups, volume) =>
         isUnchanged(volume) && backups.run === null
@@ -78,12 +87,12 @@ export class RepositoryScan {
     await this.#expire(job, snapshots, isUnchanged);
   }
 
-  async #list({ restic, access, store, signal }: HealthJob): Promise<readonly Snapshot[]> {
+  async #list({ restic, access, store, signal }: HealthJob): Promise<SnapshotListing> {
     // After a loss, all snapshots are read again, since some may no longer be readable.
     const key = `${access.repositoryId} ${repositoryStatusOf(store.view())?.losses}`;
     if (key !== this.#cacheKey) this.#cache = new SnapshotCache();
     this.#cacheKey = key;
-    return await this.#cache.poll(restic, access, { signal });
+    return await this.#cache.list(restic, access, { signal });
   }
 
   async #recordFailure(job: HealthJob, error: unknown): Promise<undefined> {
@@ -92,14 +101,21 @@ export class RepositoryScan {
     this.#failedListings += 1;
     if (!isGone && this.#failedListings < attemptsMax) return;
     await commit(job, (tx) => {
-      writeStatus(tx, { listError: errorMessage(error), isGone });
+      writeStatus(tx, { listError: errorMessage(error), isGone, unreadableSnapshots: 0 });
       if (isGone) writeBackups(tx, withoutLast);
     });
   }
 
+  async #recordUnreadable(job: HealthJob, listing: SnapshotListing): Promise<void> {
+    this.#failedListings += 1;
+    const listError = incompleteListingError(listing).message;
+    const unreadableSnapshots = listing.unreadableIds.length;
+    await commit(job, (tx) => writeStatus(tx, { listError, isGone: false, unreadableSnapshots }));
+  }
+
   async #expire(
     job: HealthJob,
-    snapshots: readonly Snapshot[],
+    snapshots: CompleteSnapshots,
     isUnchanged: (volume: Volume) => boolean,
   ): Promise<void> {
     const { restic, access, store, signal, clock } = job;
@@ -145,7 +161,7 @@ export class RepositoryScan {
 
 // A volume's older backups only matter if the one recorded in the store is missing.
 function backupsToCompare(
-  snapshots: readonly Snapshot[],
+  snapshots: CompleteSnapshots,
   volume: Volume,
   access: HealthJob["access"],
 ): ListedBackups {
@@ -163,7 +179,7 @@ function lastIdOf({ backups }: Volume): string {
 function expiredOf(
   view: StoreView,
   volume: Volume,
-  snapshots: readonly Snapshot[],
+  snapshots: CompleteSnapshots,
   host: string,
 ): string[] | undefined {
   const keep = retentionRuleOf(view, volume);

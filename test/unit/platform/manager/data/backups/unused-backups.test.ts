@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Snapshot } from "../../../../../../src/base/restic/output.ts";
 import type { VolumeInput } from "../../../../../../src/gen/skep/Volume.ts";
-import { snapshotsToForget } from "../../../../../../src/model/backups/expiry.ts";
+import { snapshotsToForget, unusedStagingIds } from "../../../../../../src/model/backups/expiry.ts";
 import { backupDueMsOf } from "../../../../../../src/platform/manager/data/backups/plan-backup.ts";
 import {
   markIfUnused,
@@ -9,6 +9,7 @@ import {
 } from "../../../../../../src/platform/manager/data/backups/suspended-schedule.ts";
 import { completeObject } from "../../../../../../src/store/object-codecs.ts";
 import { LeaderLoops } from "../../../../../support/fakes/leader-loops.ts";
+import { completeListing } from "../../../../../support/volumes/complete-listing.ts";
 
 describe("the backups of a removed stack's volume", () => {
   const home = { nodeId: "n1", copyId: "c1", generation: 7 };
@@ -60,10 +61,25 @@ describe("the backups of a removed stack's volume", () => {
       ...backup("half").slice(0, 1),
     ];
     const chosen = { host: "us", volumeId: "shop_data", pairs: new Set(["own", "inherited"]) };
-    assert.deepEqual(snapshotsToForget(snapshots, chosen), [
+    assert.deepEqual(snapshotsToForget(completeListing(snapshots), chosen), [
       "own shop_data data",
       "own shop_data receipt",
       "half shop_data data",
     ]);
+  });
+});
+
+describe("staging snapshots", () => {
+  it("are forgotten if they are this swarm's and no backup of their volume is running", () => {
+    const snapshots = [
+      ["left", "us", "skep-staging", "volume=idle"],
+      ["used", "us", "skep-staging", "volume=busy"],
+      ["foreign", "them", "skep-staging", "volume=idle"],
+      ["backup", "us", "skep-volume", "volume=idle"],
+    ].map(([id = "", host = "", ...tags]) => ({ id, host, tags, timeMs: 1, paths: [] }));
+    assert.deepEqual(
+      unusedStagingIds(snapshots, "us", (id) => id === "busy"),
+      ["left"],
+    );
   });
 });

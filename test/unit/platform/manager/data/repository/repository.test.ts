@@ -13,6 +13,7 @@ import {
   nextJob,
   type RepositoryScheduleState,
 } from "../../../../../../src/platform/manager/data/repository/schedule.ts";
+import { completeListing } from "../../../../../support/volumes/complete-listing.ts";
 
 const nowMs = Date.UTC(2026, 2, 20, 12);
 const hourMs = 3_600_000;
@@ -97,7 +98,10 @@ describe("the swarm's snapshots", () => {
     it(`keeps ${name}, and those of other swarms`, () => {
       const all = [saved("other", 9999, "other"), ...ages.map((age) => saved(String(age), age))];
       assert.deepEqual(
-        expiredSnapshots(all, { host: "own", keepDays, nowMs }).map(Number),
+        expiredSnapshots(
+          completeListing(all.map((swarm) => ({ ...swarm, tags: tagsOf(swarm), paths: [] }))),
+          { host: "own", keepDays, nowMs },
+        ).map(Number),
         expired,
       );
     });
@@ -109,8 +113,12 @@ describe("the swarm's snapshots", () => {
       return { ...saved(id, hours), tags, paths: [] };
     };
     const volume = { ...listed("volume", 0, 0), tags: ["volume=data"] };
-    const all = clusterSnapshots([listed("new", 900, 10), listed("old", 72, 9), volume]);
-    assert.deepEqual(chooseSnapshot(all, ""), { ...saved("new", 900), manager: "m1", index: 10 });
+    const all = completeListing([listed("new", 900, 10), listed("old", 72, 9), volume]);
+    assert.deepEqual(chooseSnapshot(clusterSnapshots(all), ""), {
+      ...saved("new", 900),
+      manager: "m1",
+      index: 10,
+    });
     assert.deepEqual(expiredSnapshots(all, { host: "own", keepDays: 1, nowMs }), ["old"]);
   });
 
