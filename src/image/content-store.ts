@@ -5,7 +5,7 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { renameDurably } from "../base/atomic-file.ts";
 import { ClusterError, errnoCode, isClusterError } from "../base/errors.ts";
-import { exists } from "../base/exists.ts";
+import { isMissing } from "../base/exists.ts";
 import { streamChunkBytes } from "../base/young-garbage.ts";
 import { DamageMarks } from "./damage-marks.ts";
 import { LayerThread } from "./layers/layer-thread.ts";
@@ -64,7 +64,7 @@ export class ContentStore {
   }
 
   async has(digest: string): Promise<boolean> {
-    return !this.damaged.blobs.has(digest) && (await exists(this.path(digest)));
+    return !this.damaged.blobs.has(digest) && !(await isMissing(this.path(digest)));
   }
 
   async size(digest: string): Promise<number> {

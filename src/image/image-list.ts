@@ -1,4 +1,5 @@
 import { KeyedMutex } from "../base/async/keyed-mutex.ts";
+import { errnoCode, isClusterError } from "../base/errors.ts";
 import type { Logger } from "../base/log.ts";
 import type { ContentStore } from "./content-store.ts";
 import { describeImage, type Image } from "./image.ts";
@@ -19,6 +20,7 @@ export class ImageList {
   readonly #mutex = new KeyedMutex();
   readonly #listeners = new Set<() => Promise<void>>();
   #stored: readonly StoredImage[] = [];
+  #unreadable: readonly StoredImage[] = [];
   #images: ReadonlyMap<string, Image> = new Map();
 
   constructor(path: string, deps: ImageListDeps) {
@@ -30,7 +32,15 @@ export class ImageList {
     return this.#stored;
   }
 
-  /** The same images with their configurations, by id. */
+  /**
+   * Images that could not be read at startup, for a reason that may pass, such as a full disk. They cannot be used, but
+   * stay in the file with their content, and the next start tries them again.
+   */
+  get unreadable(): readonly StoredImage[] {
+    return this.#unreadable;
+  }
+
+  /** The stored images with their configurations, by id. */
   get images(): ReadonlyMap<string, Image> {
     return this.#images;
   }
@@ -47,7 +57,12 @@ export class ImageList {
         intact.push(stored);
       } catch (err) {
         const fields = { imageId: stored.id, tags: stored.tags, err };
-        this.#deps.log.warn(fields, "removed an image because its content is missing or damaged");
+        if (isClusterError(err, "NOT_FOUND", "DATA_LOSS") || errnoCode(err) === "ENOENT") {
+          this.#deps.log.warn(fields, "removed an image because its content is missing or damaged");
+        } else {
+          this.#deps.log.warn(fields, "could not read an image, so it is kept for the next start");
+          this.#unreadable = [...this.#unreadable, stored];
+        }
       }
     }
     this.#stored = intact;
@@ -62,7 +77,9 @@ export class ImageList {
       const stored = withLostTags(this.#stored, next(this.#stored));
       const images = new Map<string, Image>();
       for (const image of stored) images.set(image.id, await this.#imageOf(image));
-      await writeIndex(this.#path, stored);
+      const unreadable = withoutReplaced(this.#unreadable, stored);
+      await writeIndex(this.#path, [...stored, ...unreadable]);
+      this.#unreadable = unreadable;
       this.#stored = stored;
       this.#images = images;
     });
@@ -81,4 +98,15 @@ export class ImageList {
     if (cached !== undefined) return { ...cached, ...names };
     return describeImage(stored, await this.#deps.content.readBytes(stored.id));
   }
+}
+
+// An unreadable image gives way to a new copy of itself, and loses each tag that another image has taken.
+function withoutReplaced(
+  unreadable: readonly StoredImage[],
+  stored: readonly StoredImage[],
+): StoredImage[] {
+  const isFree = (tag: string) => !stored.some(({ tags }) => tags.includes(tag));
+  return unreadable
+    .filter((image) => !stored.some(({ id }) => id === image.id))
+    .map((image) => ({ ...image, tags: image.tags.filter(isFree) }));
 }

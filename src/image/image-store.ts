@@ -89,7 +89,7 @@ export class ImageStore {
     this.steps = new StepCache(join(root, "steps.json"), deps);
     this.#garbage = new GarbageCollector({
       ...deps,
-      images: () => this.#list.stored,
+      images: () => [...this.#list.stored, ...this.#list.unreadable],
       cachedLayers: () => this.steps.layers(),
     });
     this.maintenance = new ImageMaintenance({ ...deps, list: this.#list, garbage: this.#garbage });

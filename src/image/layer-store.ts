@@ -8,7 +8,7 @@ import { KeyedMutex } from "../base/async/keyed-mutex.ts";
 import { syncFolder } from "../base/atomic-file.ts";
 import { defined } from "../base/defined.ts";
 import { ClusterError, isClusterError } from "../base/errors.ts";
-import { exists } from "../base/exists.ts";
+import { isMissing } from "../base/exists.ts";
 import { syncFileSystemOf } from "../base/kernel/sync-file-system.ts";
 import type { ContentStore } from "./content-store.ts";
 import { removeFolder } from "./folders.ts";
@@ -65,7 +65,7 @@ export class LayerStore {
 
   /** A damaged layer counts as missing. */
   async has(diffId: string): Promise<boolean> {
-    return !this.#content.damaged.layers.has(diffId) && (await exists(this.path(diffId)));
+    return !this.#content.damaged.layers.has(diffId) && !(await isMissing(this.path(diffId)));
   }
 
   /**

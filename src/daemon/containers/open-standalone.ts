@@ -2,6 +2,7 @@ import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
 import { randomName } from "../../rest/random-name.ts";
+import { plannedVolumesOf } from "../../worker/containers/container-volumes.ts";
 import { StandaloneContainers } from "../../worker/containers/standalone-containers.ts";
 import type { LocalEvents } from "../events/local-events.ts";
 import type { HostParts } from "../host-parts.ts";
@@ -44,9 +45,12 @@ export async function openStandalone(deps: StandalonePartsDeps): Promise<Standal
   );
   // Registers all standalone containers, including stopped ones, as users of their volumes.
   host.volumes.users.add(() =>
-    standalone.list().flatMap(({ record: { id, name } }) => {
+    standalone.list().flatMap(({ record }) => {
+      const { id, name } = record;
       if (host.runtime.find(id) === undefined) return [];
-      const volumes = host.runtime.spec(id).mounts.flatMap(({ volume }) => volume ?? []);
+      const mounted = host.runtime.spec(id).mounts.flatMap(({ volume }) => volume ?? []);
+      // A spec that was unreadable has been recreated without mounts, which does not make its volumes unused.
+      const volumes = mounted.length > 0 ? mounted : plannedVolumesOf(record);
       return { containerId: id, volumes, isActive: false, standaloneName: name };
     }),
   );

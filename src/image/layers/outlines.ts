@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
-import { existsSync } from "node:fs";
 import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { ClusterError, errnoCode, errorMessage, isClusterError } from "../../base/errors.ts";
+import { isMissing } from "../../base/exists.ts";
 import type { LayerThread } from "./layer-thread.ts";
 import { sizeBytes } from "./outline-file.ts";
 
@@ -39,7 +39,7 @@ export class Outlines {
     for (const name of await readdir(folder)) {
       const digest = `sha256:${name}`;
       // An earlier version may have removed the layer.
-      if (!existsSync(layerPath(this.#root, digest))) await this.remove(digest);
+      if (await isMissing(layerPath(this.#root, digest))) await this.remove(digest);
       else this.#sizes.set(digest, await readArchiveSize(this.path(digest)));
     }
   }

@@ -1,7 +1,6 @@
-import { access, readdir, stat } from "node:fs/promises";
+import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { errnoCode } from "../../base/errors.ts";
-import { exists } from "../../base/exists.ts";
+import { exists, isMissing } from "../../base/exists.ts";
 import type { ContainerPaths, FolderLayout } from "../container-paths.ts";
 import { Container } from "./container.ts";
 import { type ContainerRecord, readStored } from "./container-record.ts";
@@ -45,12 +44,7 @@ export async function readContainers(layout: FolderLayout): Promise<FoundContain
 // The spec and state files are written before the program runs, and deleted first on removal. If both are missing, the
 // container has no data worth keeping.
 async function mayHaveData({ spec, state, upper }: ContainerPaths): Promise<boolean> {
-  const mayExist = (path: string) =>
-    access(path).then(
-      () => true,
-      (error: unknown) => !["ENOENT", "ENOTDIR"].includes(errnoCode(error) ?? ""),
-    );
-  return (await mayExist(upper)) && ((await mayExist(spec)) || (await mayExist(state)));
+  return !(await isMissing(upper)) && !((await isMissing(spec)) && (await isMissing(state)));
 }
 
 // Replaces an unreadable state file. It has no pid, so the container is later recorded as exited with an unknown code.

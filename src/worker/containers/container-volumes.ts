@@ -1,4 +1,5 @@
 import type { MountSpec } from "../../runtime/container-spec.ts";
+import { planMounts } from "../volumes/plan-mounts.ts";
 import type { Volumes } from "../volumes/volumes.ts";
 import type { StandaloneRecord } from "./standalone-record.ts";
 
@@ -13,4 +14,14 @@ export function prepareMounts(
 ): Promise<MountSpec[]> {
   const { mounts, volumes: imageVolumes, volumeDriver } = config;
   return volumes.prepare({ containerId: id, layerPaths, mounts, imageVolumes, volumeDriver });
+}
+
+/** The names of the volumes that `prepareMounts` gives a container. */
+export function plannedVolumesOf({ id, config }: StandaloneRecord): string[] {
+  const planned = planMounts({
+    containerId: id,
+    mounts: config.mounts,
+    imageVolumes: config.volumes,
+  });
+  return planned.flatMap((mount) => (mount.kind === "volume" ? mount.name : []));
 }

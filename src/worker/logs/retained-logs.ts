@@ -1,4 +1,3 @@
-import { existsSync } from "node:fs";
 import { copyFile, link, mkdir, readdir, rm, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
@@ -6,6 +5,7 @@ import { writeFileAtomic } from "../../base/atomic-file.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import { readDiskSpace } from "../../base/disk-space.ts";
 import { errnoCode, errorMessage } from "../../base/errors.ts";
+import { isMissing } from "../../base/exists.ts";
 import { readJsonRecord } from "../../base/json-record.ts";
 import type { Logger } from "../../base/log.ts";
 import type { LogOwner } from "../../model/log-selector.ts";
@@ -46,7 +46,7 @@ export class RetainedLogs {
         const path = join(this.#folder, name, recordFile);
         const record = await readRecord(path);
         if (record) this.#logs.set(record.taskId, record);
-        else if (existsSync(path))
+        else if (!(await isMissing(path)))
           this.#deps.log.warn({ path }, "keeping a log whose record cannot be read");
         else await rm(join(this.#folder, name), { recursive: true, force: true });
       }

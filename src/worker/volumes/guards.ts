@@ -13,11 +13,18 @@ export interface VolumeUsage {
   /** Whether a transfer or a backup is reading it. */
   readonly isHeld: boolean;
   readonly isEmpty?: boolean;
+  /** Whether `services` may be incomplete. */
+  readonly mayBeNeeded?: boolean;
 }
 
 /** Throws FAILED_PRECONDITION unless the volume may be removed. */
 export function checkRemoval(name: string, usage: VolumeUsage): void {
   const { containerIds, services, isHeld } = usage;
+  if (usage.mayBeNeeded) {
+    throw failedPrecondition(
+      `remove ${name}: this node could not read which of its volumes services need; try again when it has reached the leader`,
+    );
+  }
   if (containerIds.length === 0 && services.length === 0 && !isHeld) return;
   let message = `remove ${name}: volume is in use`;
   if (containerIds.length > 0) message += ` - [${containerIds.join(", ")}]`;

@@ -2,7 +2,7 @@ import { mkdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { CoalescedRun } from "../../base/async/coalesced-run.ts";
 import { writeFileAtomic } from "../../base/atomic-file.ts";
-import { errorMessage } from "../../base/errors.ts";
+import { errnoCode, errorMessage } from "../../base/errors.ts";
 import { parseJsonRecord } from "../../base/json-record.ts";
 import type { Logger } from "../../base/log.ts";
 import type { VolumeOrder } from "../../gen/skep/VolumeOrder.ts";
@@ -25,6 +25,7 @@ export class KnownHomes {
   readonly #saves = new CoalescedRun(() => this.#save());
   #homes: readonly KnownHome[] = [];
   #savedText = "[]";
+  #isComplete = true;
   #commands: readonly VolumeOrder[] = [];
 
   constructor(root: string, log: Logger) {
@@ -37,9 +38,17 @@ export class KnownHomes {
       const path = join(this.#root, ".homes.json");
       this.#savedText = await readFile(path, "utf8");
       this.#homes = parseJsonRecord(this.#savedText, path, { isValid: Array.isArray });
-    } catch {
-      // The file is rewritten when the next volume commands arrive.
+    } catch (error) {
+      if (errnoCode(error) === "ENOENT") return;
+      this.#log.warn({ err: errorMessage(error) }, "could not read the homes of volumes");
+      this.#isComplete = false;
+      this.#savedText = "";
     }
+  }
+
+  /** False from a failed read of the file until the next volume commands arrive. Any volume may be a home meanwhile. */
+  get isComplete(): boolean {
+    return this.#isComplete;
   }
 
   names(): string[] {
@@ -62,6 +71,7 @@ export class KnownHomes {
   /** Applies the commands in memory at once. Resolves when the file has been written, or the write has failed. */
   async update(commands: readonly VolumeOrder[]): Promise<void> {
     this.#commands = commands;
+    this.#isComplete = true;
     this.#homes = commands.flatMap(({ name, home }) =>
       home === null ? [] : { name, copyId: home.copyId, neededBy: home.neededBy },
     );
@@ -77,7 +87,7 @@ export class KnownHomes {
 
   async #save(): Promise<void> {
     const text = JSON.stringify(this.#homes);
-    if (text === this.#savedText) return;
+    if (text === this.#savedText || !this.#isComplete) return;
     await mkdir(this.#root, { recursive: true });
     await writeFileAtomic(join(this.#root, ".homes.json"), text);
     this.#savedText = text;

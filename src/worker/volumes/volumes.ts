@@ -165,6 +165,7 @@ export class Volumes {
       checkRemoval(name, {
         containerIds: this.usersOf(name),
         services: needsMount(volume) ? [] : this.homes.neededBy(name, copyId),
+        mayBeNeeded: copyId !== undefined && !needsMount(volume) && !this.homes.isComplete,
         isHeld: copyId !== undefined && this.copies.isHeld(copyId),
         isEmpty: this.copies.activeCopy(name)?.isEmpty === true,
       });
@@ -292,8 +293,8 @@ export class Volumes {
         const isAbandoned = volume.isAbandoned === true || this.#abandonedInMemory.has(name);
         // A managed volume (created by Skep to persist an anonymous one) is removed with its last container if it was
         // never written.
-        const isUnwritten =
-          this.copies.activeCopy(name)?.isUntouched && !this.homes.names().includes(name);
+        const mayBeHome = !this.homes.isComplete || this.homes.names().includes(name);
+        const isUnwritten = this.copies.activeCopy(name)?.isUntouched && !mayBeHome;
         if (isUnwritten) this.copies.checkReadable(name);
         if ((isAbandoned || isUnwritten) && users.length === 0) await this.#remove(volume);
         else if (needsMount(volume) && !users.some(({ isActive }) => isActive)) {

@@ -161,6 +161,19 @@ describe("the guards of a node's volumes", () => {
     await node.volumes.remove("data");
   });
 
+  it("remove no volume while the list of homes is unreadable, until the leader sends it", async () => {
+    node.agent.follow([home()]);
+    await node.volumes.homes.flush();
+    writeFileSync(join(node.volumes.copies.root, ".homes.json"), "[{");
+    // The second start shows that an empty list has not replaced the file.
+    for (const _ of [1, 2]) {
+      await node.start();
+      await assert.rejects(node.volumes.remove("data", true), /has reached the leader/);
+    }
+    node.agent.follow([]);
+    await node.volumes.remove("data");
+  });
+
   it("remove a former home after the node has left its swarm", async () => {
     node.agent.follow([home()]);
     await clearVolumeCommands(node.volumes, { clock: systemClock, log: silentLogger });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync } from "node:fs";
+import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { isClusterError } from "../../../src/base/errors.ts";
@@ -55,6 +55,33 @@ describe("ImageStore", () => {
     });
     await store.collectGarbage();
     assert.equal(existsSync(layer), false);
+  });
+
+  describe("with an image that could not be read at its start", () => {
+    const loadOther = async (tag: string) =>
+      store.load(Readable.from([await buildSmallImage(tag, "other")]));
+    beforeEach(async () => {
+      const config = store.content.path(id);
+      renameSync(config, join(folder, "config"));
+      symlinkSync(config, config); // Each access fails with ELOOP.
+      store = await open();
+      assert.deepEqual(store.list(), []);
+      rmSync(config);
+      renameSync(join(folder, "config"), config);
+    });
+
+    it("keeps it through changes and collections", async () => {
+      await loadOther("b:1");
+      await store.remove("b:1");
+      await store.collectGarbage();
+      assert.deepEqual((await open()).find(id)?.repoTags, ["a:1"]);
+    });
+
+    it("lets another image take its tag", async () => {
+      const [other] = await loadOther("a:1");
+      const reopened = await open();
+      assert.deepEqual([reopened.find("a:1")?.id, reopened.find(id)?.repoTags], [other?.id, []]);
+    });
   });
 
   const wrongArchives: { name: string; entry: string; content?: string; want: RegExp }[] = [
