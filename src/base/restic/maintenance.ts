@@ -33,7 +33,6 @@ export class Maintenance {
 
   /** Removes snapshots from restic's cache. restic 0.14 caches a corrupt file, and never reads the repaired one. */
   async evictSnapshots(ids: readonly string[]): Promise<void> {
-    if (ids.length === 0) return;
     const cache = join(this.#folder, "cache");
     const entries = (await readdir(cache).catch(unlessMissing)) ?? [];
     for (const repository of entries.filter((name) => /^[\da-f]{64}$/.test(name))) {

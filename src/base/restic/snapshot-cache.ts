@@ -40,8 +40,9 @@ export class SnapshotCache {
       const byId = listing.readable.length > 0 && unread.length <= readByIdMax;
       const read = await restic.snapshots(access, [], call, byId ? unread : []);
       listing = await matchIds(ids, listing.readable.concat(read).sort(byTime));
+      if (listing.unreadableIds.length === 0) break;
       await restic.maintenance.evictSnapshots(listing.unreadableIds);
-      // Stop if all were read, or if the rest has been skipped twice.
+      // Give up on snapshots that have been skipped twice.
       if (listing.unreadableIds.every((id) => skipped.has(id))) break;
     }
     this.#snapshots = listing.readable;

@@ -104,8 +104,10 @@ describe("a backup whose completion marker restic cannot read", function () {
   });
 
   it("is whole again when the file is", async () => {
+    await worker.restartAs(projectRoot);
     writeFileSync(latest.markerFile, latest.marker);
     await shop.untilStatus(/^(?![\s\S]*unreadable)/);
+    await save();
     assert.ok((await shop.restored(latest.id)).equals(latest.data));
   });
 
@@ -113,7 +115,6 @@ describe("a backup whose completion marker restic cannot read", function () {
     changeByte(latest.markerFile);
     await skep(worker, "swarm", "leave", "--force");
     await shop.cluster.first.stop();
-    await worker.restartAs(projectRoot);
     const restore = `swarm restore --repository=${shop.repository} --password-file=${shop.passwordFile}`;
     const address = `--advertise-addr=${worker.host.ip}`;
     assert.match((await attempt(`${restore} ${address}`, worker)).stderr, incomplete);

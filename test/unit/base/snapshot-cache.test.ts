@@ -31,8 +31,7 @@ describe("a long list of snapshots", () => {
   for (const [name, next, wantRead] of cases) {
     it(name, async () => {
       let [stored, read] = [range(1, 3000), 0];
-      const maintenance: Pick<Maintenance, "snapshotIds" | "evictSnapshots"> = {
-        evictSnapshots: async () => {},
+      const maintenance: Pick<Maintenance, "snapshotIds"> = {
         snapshotIds: async () => stored.map(({ id }) => id),
       };
       const snapshots: Restic["snapshots"] = async (_access, _tags, _call, ids) => {

@@ -72,6 +72,8 @@ interface Given {
   readonly listing?: Reason;
   readonly forgetting?: Reason | "ignored";
   readonly isDamaged?: boolean;
+  /** The id of a snapshot that restic skips. */
+  readonly skipped?: string;
 }
 
 async function afterThreeSurveys({
@@ -80,6 +82,7 @@ async function afterThreeSurveys({
   listing,
   forgetting,
   isDamaged,
+  skipped,
 }: Given): Promise<string> {
   const memory = createMemoryStore();
   const { store } = memory;
@@ -105,7 +108,8 @@ async function afterThreeSurveys({
     };
     return [data, { ...data, id: `r${timeMs}`, tags: [...data.tags, "receipt"] }];
   });
-  const maintenance: Pick<Maintenance, "snapshotIds"> = {
+  const maintenance: Pick<Maintenance, "snapshotIds" | "evictSnapshots"> = {
+    evictSnapshots: async () => {},
     snapshotIds: () =>
       listing
         ? Promise.reject(resticError(listing, "/r"))
@@ -117,7 +121,11 @@ async function afterThreeSurveys({
       ? Promise.reject(resticError(forgetting, "/r"))
       : Promise.resolve();
   };
-  const restic = { maintenance: maintenance as Maintenance, snapshots: async () => all, forget };
+  const restic = {
+    maintenance: maintenance as Maintenance,
+    snapshots: async () => all.filter(({ id }) => id !== skipped),
+    forget,
+  };
   const { signal } = new AbortController();
   const survey = new RepositoryScan();
   for (let round = 0; round < 3; round += 1) {
@@ -154,6 +162,16 @@ describe("the survey of the repository", () => {
     ["changes nothing while all is there", { listed: [1, 2] }, "shows 2 of 2"],
     ["asks for a backup when it is empty", { listed: [] }, "shows 0 of 0, due"],
     ["shows what an older copy of it has", { listed: [1] }, "shows 1 of 1, due"],
+    [
+      "does not fall back to an older backup if the last is unreadable",
+      { listed: [1, 2], skipped: "r2" },
+      "shows 2 of 2, repository",
+    ],
+    [
+      "removes nothing while a snapshot is unreadable",
+      { ...expiring(0), skipped: "r1" },
+      "shows 2 of 2, repository",
+    ],
     ["accepts a later backup", { listed: [3] }, "shows 3 of 1"],
     [
       "shows nothing while it is gone",
