@@ -104,10 +104,9 @@ describe("a backup whose completion marker restic cannot read", function () {
   });
 
   it("is whole again when the file is", async () => {
-    await worker.restartAs(projectRoot);
+    await worker.restartAs(projectRoot); // Its restic has cached the corrupt file.
     writeFileSync(latest.markerFile, latest.marker);
     await shop.untilStatus(/^(?![\s\S]*unreadable)/);
-    await save();
     assert.ok((await shop.restored(latest.id)).equals(latest.data));
   });
 

@@ -7,6 +7,7 @@ import { tryCommand } from "../../../../base/command.ts";
 import { ClusterError, errorMessage, failedPrecondition } from "../../../../base/errors.ts";
 import { removeXattr } from "../../../../base/kernel/xattrs.ts";
 import type { Restic } from "../../../../base/restic/restic.ts";
+import { listSnapshots } from "../../../../base/restic/snapshot-cache.ts";
 import { formatBytes } from "../../../../base/size.ts";
 import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
 import {
@@ -14,7 +15,7 @@ import {
   chooseBackup,
   dataEntry,
   receiptFile,
-  seriesTags,
+  seriesOf,
   type VolumeBackup,
 } from "../../../../model/backups/backup-series.ts";
 import { diskUsage } from "../../../../worker/volumes/copies/copy-sizes.ts";
@@ -69,7 +70,7 @@ export async function restoreSnapshot(
   const access = command.repository;
   if (!access) throw failedPrecondition("the repository is no longer set");
   // List the snapshots of all volumes, since the backup may be from a different one.
-  const snapshots = await restic.snapshots(access, seriesTags(""), { signal });
+  const snapshots = seriesOf((await listSnapshots(restic, access, { signal })).readable, "");
   const backup = chooseBackup(command.id, backupsAmong(snapshots, access), { id: snapshotId });
   const writesZeros = !(await restic.supportsSparseRestore(access, { signal }));
   const neededBytes = writesZeros ? Math.max(backup.sizeBytes, backup.diskBytes) : backup.diskBytes;

@@ -189,6 +189,10 @@ table(
       [{ run }, aHost(1, { features: [] })],
       having({ backup: { keep: "" } }),
     ],
+    "lets none expire on a node that trusts an incomplete list": [
+      [{ run }, aHost(1, { features: ["agreed-time"] })],
+      having({ backup: { keep: "" } }),
+    ],
     "lets none expire during a verification": [
       [{ run, verification }, aHolder(1)],
       having({ backup: { keep: "" } }),
