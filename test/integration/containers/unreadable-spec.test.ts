@@ -22,7 +22,7 @@ describe("a stopped container whose spec cannot be read", function () {
     ).trim();
     assert.equal(await docker(daemon, "start", "-a", id), "a\nn\n");
     await daemon.stop();
-    writeFileSync(join(daemon.host.stateDir, "d/containers", id, "container.json"), "{");
+    writeFileSync(join(daemon.host.stateDir, "d/containers/containers", id, "container.json"), "{");
     await daemon.start();
     await docker(daemon, "volume", "prune", "--all", "--force");
     assert.equal(await docker(daemon, "start", "-a", id), "a\na\nn\nn\n");
