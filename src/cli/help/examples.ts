@@ -257,6 +257,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     "skep volume restore shop_db",
     "skep volume restore --at '2026-03-01 14:30' --node host3 shop_db",
     "skep volume restore --all",
+    "skep volume restore --copy 3fa9c2d41b07 --into rescue_db shop_db",
   ],
   "volume cp": ["skep volume cp ./pictures/. uploads:/2024", "skep volume cp shop_db:/dump.sql ."],
   "volume fetch": ["skep volume fetch shop_data uploads/logo.png"],

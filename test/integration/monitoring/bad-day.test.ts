@@ -211,6 +211,21 @@ describe("the commands for a bad day, by users with roles", function () {
     );
   });
 
+  it("give a stale copy only to those who may have the volume's data", async () => {
+    await run("ci", "volume restore shop_data --alone --into staging_twice");
+    await run("ci", "volume use staging_twice self --empty");
+    const copy = `--copy ${(await volume("staging_twice"))?.StaleCopies[0]?.ID}`;
+    const restore = `volume restore ${copy} staging_twice --into`;
+    await refused("guest", `${restore} blog_data`, /lacks the right "deploy=staging"/);
+    await refused("reader", `${restore} staging_old`, /access denied/);
+    await refused("ci", `${restore} blog_data`, /lacks the right "deploy=blog"/);
+    await run("ci", `${restore} staging_old`);
+    assert.equal(textOf(inVolume("staging_old", "up/[ä]*/note")), "first");
+    await refused("ci", `volume cp ${copy} staging_twice:/up stale`, /lacks the right "admin"/);
+    await run("root", `volume cp ${copy} staging_twice:/up stale`);
+    assert.equal(textOf(at("stale/[ä]*/note")), "first");
+  });
+
   it("restore a volume whose guests do not stop", async () => {
     writeFileSync(
       at("guest.yml"),

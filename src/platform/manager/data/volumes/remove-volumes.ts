@@ -144,7 +144,12 @@ function copyInUseReason(view: StoreView, { node, copy }: CopyOnNode): string {
 
 function removalOf(volume: Volume, copies: readonly CopyOnNode[]): Removal {
   const ids = copies.map(({ copy }) => copy.id);
-  const replaced = volume.home ? volume.replaced.filter(({ copyId }) => !ids.includes(copyId)) : [];
+  // Without a home, only a record that protects newer writes is still needed, until the whole volume is removed.
+  const replaced = volume.replaced.filter(
+    (record) =>
+      !ids.includes(record.copyId) &&
+      (volume.home !== null || (volume.hadHome && mayHaveNewerWrites(record))),
+  );
   return {
     volume: { ...volume, replaced, discardedCopyIds: [...volume.discardedCopyIds, ...ids] },
     copies: copies.map((located) => removedCopyOf(volume, located)),
