@@ -15,12 +15,12 @@ const exceptions: Readonly<Record<string, string>> = {
     dns/process/snapshot-file
     runtime/freezer/thaw-guard runtime/reusable-containers runtime/step-runner runtime/userns/idmapped-mounts
     platform/worker/project-files/file-mounts platform/worker/proxy/driver platform/worker/proxy/haproxy/folder platform/worker/proxy/haproxy/master
-    worker/volumes/subpath builder/context/cached-context builder/files/digest-cache runtime/debug/mount-tools`,
+    worker/volumes/subpath builder/context/cached-context builder/files/digest-cache runtime/debug/mount-tools
+    platform/worker/volumes/backups/baseline platform/worker/volumes/backups/baselines platform/worker/volumes/backups/pre-upload`,
   "the files are temporary, or their content does not matter": `
     base/restic/runner builder/files/download builder/files/external-sources builder/run/mount-points
     cli/dashboard/open-browser cli/logs/sort-lines daemon/cluster/start-reserve platform/worker/volumes/manifest/hard-links
-    daemon/saved-images/image-archive image/image-index runtime/rootfs/standard-files worker/pressure/probe-disk
-    platform/worker/volumes/backups/point-in-time-copy platform/worker/volumes/backups/baselines`,
+    daemon/saved-images/image-archive image/image-index runtime/rootfs/standard-files worker/pressure/probe-disk`,
   "they write drafts or trees, which are synced before they count": `
     builder/cache/cache-mounts builder/files/copy-source builder/run/step-folder cli/relay/local-files
     cli/volumes/fetch-path image/downloads/partial-blob image/content-store image/layers/blocking-files

@@ -12,9 +12,9 @@ import { hostnameOf, inventoryOf, isDown } from "../../../../model/volumes/copie
 import { homeStateOf } from "../../../../model/volumes/home-state.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { noRepositoryText } from "../repository/no-repository.ts";
+import { mayRetry } from "../volumes/pause-budget.ts";
 import type { TransferContext } from "../volumes/start-transfer.ts";
 import { backupBlocker } from "./backup-blocker.ts";
-import { mayRetry } from "./pause-budget.ts";
 import { isScheduleSuspended, markIfUnused } from "./suspended-schedule.ts";
 
 /** Exponential backoff for retrying a scheduled backup. */

@@ -6,8 +6,8 @@ import { isFixedCount, parseRetention } from "../../../../model/backups/retentio
 import { hasFeature } from "../../../../model/features/features.ts";
 import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { remainingPauseMs } from "../backups/pause-budget.ts";
 import { repositoryAccess } from "../repository/access.ts";
+import { remainingPauseMs } from "./pause-budget.ts";
 
 /** The backup fields of a node's volume command. Only a node that must run restic gets the repository credentials. */
 export function backupCommandFor(

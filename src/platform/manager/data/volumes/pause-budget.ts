@@ -1,7 +1,7 @@
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { maxPauseMsOf } from "../../../../model/backups/backup-labels.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { linkedVolumesOf } from "../volumes/linked-volumes.ts";
+import { linkedVolumesOf } from "./linked-volumes.ts";
 
 // A scheduled backup and its retries share one `max-pause`, so a backup that keeps failing does not pause its service
 // for longer than one that succeeds.
