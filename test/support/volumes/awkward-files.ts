@@ -31,7 +31,7 @@ for path in sorted(paths):
     s = os.lstat(path)
     facts = [path, oct(s.st_mode), s.st_uid, s.st_gid, s.st_rdev, first.setdefault(s.st_ino, path)]
     facts += [(name, os.getxattr(path, name, follow_symlinks=False))
-        for name in sorted(os.listxattr(path, follow_symlinks=False))]
+        for name in sorted(os.listxattr(path, follow_symlinks=False)) if not name.startswith("trusted.SGI_ACL_")]
     if stat.S_ISLNK(s.st_mode): facts.append(os.readlink(path))
     if stat.S_ISREG(s.st_mode):
         has_holes = s.st_blocks * 512 < s.st_size / 2
@@ -44,7 +44,7 @@ export function makeAwkwardFiles(folder: string): void {
   execFileSync("python3", ["-c", make], { cwd: folder });
 }
 
-/** One line for each file below a folder, with its metadata and a digest of its content. */
+/** One line for each file below a folder, with its metadata and a digest of its content, but no XFS alias of an ACL. */
 export function describeFiles(folder: string): string[] {
   return execFileSync("python3", ["-c", describe], { cwd: folder, encoding: "utf8" }).split("\n");
 }
