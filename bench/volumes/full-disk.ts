@@ -42,21 +42,16 @@ try {
     network: "shop_default",
     password: "password",
   });
-  const { bavail, bsize } = statfsSync(volume);
-  await runCommand("fallocate", ["-l", String(bavail * bsize - freeBytes), filler]);
+  await runCommand("fallocate", ["-l", String(availableBytes() - freeBytes), filler]);
   print(kind, {
     volumeMB: await megabytesOf(volume).catch(() => Number.NaN),
     freeMB: freeBytes / 1e6,
   });
-  const first = await measureBackup("first backup").catch((error: unknown) => {
-    process.stdout.write(`${errorMessage(error)}\n`);
-    rmSync(filler);
-    return measureBackup("first backup, with more space");
-  });
+  const first = await backUp("first backup");
   await daemon.stop();
   await daemon.start();
   await awaitDaemon();
-  const second = await measureBackup("after a restart of the daemon");
+  const second = await backUp("after a restart of the daemon");
   await db.run("service rm load");
   rmSync(filler, { force: true });
   for (const backup of [first, second]) await checkRestore(backup);
@@ -85,17 +80,35 @@ async function fillDatabase(): Promise<void> {
   );
 }
 
+function backUp(title: string): ReturnType<typeof measureBackup> {
+  return measureBackup(title).catch((error: unknown) => {
+    process.stdout.write(`${errorMessage(error)}\n`);
+    rmSync(filler);
+    return measureBackup(`${title}, with more space`);
+  });
+}
+
+function availableBytes(): number {
+  const { bavail, bsize } = statfsSync(volume);
+  return bavail * bsize;
+}
+
 async function measureBackup(title: string): Promise<{ id: string; atSeconds: number }> {
-  let cpuSeconds = 0;
+  const beforeBytes = availableBytes();
+  let [cpuSeconds, takenMB] = [0, 0];
+  const sampler = setInterval(() => {
+    takenMB = Math.max(takenMB, (beforeBytes - availableBytes()) / 1e6);
+  }, 500);
   const { seconds, gap } = await longestGap(logs, async () => {
     cpuSeconds = await cpuSecondsOf(daemon.pid, () => db.backUp());
-  });
+  }).finally(() => clearInterval(sampler));
   const status = await getJson<BackupStatusJson>(daemon, "/swarm/volumes/shop_data/backup");
   const { ID, Time, Pause } = must(status.Last, "a backup");
   const loadAverage = loadavg()[0] ?? 0;
   print(title, {
     seconds,
     cpuSeconds,
+    takenMB,
     pauseSeconds: Pause / 1e9,
     longestGapSeconds: gap,
     loadAverage,

@@ -86,7 +86,7 @@ function describeFailures(): void {
     node.shell(overwrite("table"));
     await assert.rejects(
       node.backUpAndCompare({ afterLiveUpload: overwrite("table"), beforePause: "exit 1" }),
-      /needs 2\d\.?\d*MB .* but only .* files that change while it runs: free some space/,
+      /needs 2\d\.?\d*MB .* but only .* files that change while it runs.*: free some space/,
     );
     assert.ok(node.scratchKiB() < 200);
     assert.equal(await stagingSnapshots(), 1);

@@ -10,8 +10,7 @@ import { planSpace, type SpaceFacts } from "./space-plan.ts";
 import { surveyVolume } from "./survey.ts";
 
 /** What to change when a backup lacks space. */
-export const spaceAdvice =
-  "free some space, schedule the backup for a quieter time, or keep volumes on XFS or Btrfs, where copies share their space";
+export const spaceAdvice = "free some space, or schedule the backup for a time with fewer writes";
 
 /** A member whose scratch folder has its latest survey. */
 export interface SurveyedMember extends StagedMember {
@@ -97,6 +96,6 @@ function lackOfSpace({
   const bytes = neededBeforeBytes === Infinity ? recentBytes : neededBytes;
   return new ClusterError(
     "RESOURCE_EXHAUSTED",
-    `the backup needs ${formatBytes(bytes)} for a copy beside the volume, but only ${formatBytes(usableBytes)} are free. That is the size of the files that change while it runs: ${spaceAdvice}`,
+    `the backup needs ${formatBytes(bytes)} for a copy beside the volume, but only ${formatBytes(usableBytes)} are free. That is the size of the files that change while it runs, which XFS and Btrfs would clone instead: ${spaceAdvice}`,
   );
 }
