@@ -19,6 +19,8 @@ export interface CommandOptions {
   readonly signal?: AbortSignal | undefined;
   readonly env?: NodeJS.ProcessEnv;
   readonly cwd?: string;
+  /** Receives the standard output as it arrives, without a size limit. */
+  readonly onStdout?: (chunk: Buffer) => void;
 }
 
 export interface CommandResult {
@@ -54,6 +56,7 @@ export async function tryCommand(
   const clock = { ...systemClock, starvedMs };
   const timer = setStarvationAwareTimer(clock, timeoutMs, timeoutSteps, kill);
   signal?.addEventListener("abort", kill);
+  if (options.onStdout) child.stdout.on("data", options.onStdout);
   const [stdout, stderr] = await Promise.all([collect(child.stdout), collect(child.stderr)]);
   timer.cancel();
   signal?.removeEventListener("abort", kill);

@@ -44,7 +44,7 @@ export async function pruneClusterVolumes(
     session.client.clusterVolumes.prune(query),
   );
   for (const { Volume, ID, Hostname } of Skipped) {
-    const text = `the copy of volume ${Volume} on ${Hostname} is kept, because it may have writes that the restored backup lacks; delete it with "skep volume rm --cluster --copy ${shortId(ID)} ${Volume}"`;
+    const text = `the copy of volume ${Volume} on ${Hostname} is kept, because it may have writes that the volume lacks; delete it with "skep volume rm --cluster --copy ${shortId(ID)} ${Volume}"`;
     session.warn(escapeControl(text));
   }
   for (const copy of Copies) session.print(copyLine(copy));

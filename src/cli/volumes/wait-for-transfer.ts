@@ -4,7 +4,6 @@ import { awaitOutcome } from "../rollout/await-outcome.ts";
 import type { ChangeState } from "../rollout/outcome.ts";
 import { waitForRestarts } from "../rollout/wait-for-restarts.ts";
 import type { Session } from "../session.ts";
-import { getVolumes } from "./volume-calls.ts";
 import { transferText } from "./volume-texts.ts";
 
 /** `failed` is the reason why the transfer did not complete. */
@@ -22,7 +21,11 @@ export async function waitForTransfer(
   const progress = new Progress(session);
   let target: string | undefined;
   const observe = async () => {
-    const found = await Promise.all(Volumes.map((id) => getVolumes(session, id)));
+    const found = await Promise.all(
+      Volumes.map((id) =>
+        session.client.clusterVolumes.inspectInTransfer(id, { transfer: TransferID }),
+      ),
+    );
     const volumes = found.flat().filter(({ ID }) => Volumes.includes(ID));
     target ??= volumes.find(({ Transfer }) => Transfer?.ID === TransferID)?.Transfer?.Hostname;
     const state = transferOutcome(TransferID, target, volumes);

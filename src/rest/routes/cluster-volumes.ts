@@ -53,7 +53,9 @@ async function list({ query }: RestRequest, { backend }: RestContext): Promise<R
 
 // The answer is a list, because several nodes may each have their own volume of this name.
 async function inspect(request: RestRequest, { backend }: RestContext): Promise<Reply> {
-  const call = backend.cluster.listVolumes({ ref: param(request, "name") });
+  const transferId = request.query.get("transfer");
+  const ref = param(request, "name");
+  const call = backend.cluster.listVolumes({ ref, ...(transferId && { transferId }) });
   return ok((await volumeCall(call)).volumes.map(clusterVolumeJson));
 }
 

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { existsSync, linkSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { existsSync, linkSync, mkdirSync, readFileSync, statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ClusterVolumeJson } from "../../../src/api/wire/cluster-volume.ts";
 import { must } from "../../../src/base/assert.ts";
@@ -105,5 +106,34 @@ describe("a lost host that returns after a restore", function () {
     assert.equal(existsSync(staleFolder()), false);
     assert.deepEqual(await newerWrites(), []);
     await refused(/is not set aside/, "restore", `--copy=${copyId}`, "--into=fourth", "data");
+  });
+
+  it("is named and spared after the volume was started empty", async () => {
+    await site.cluster.heartbeatEvery("1s");
+    await site.large.host.partition();
+    await until("the node is down", 90_000, async () => (await site.volume()).State !== "ready");
+    await volume("use", "data", "h3", "--empty");
+    await site.large.host.heal();
+    await site.cluster.heartbeatEvery("5s");
+    const problem = /data was started empty, but its copy on node h2 has the earlier writes/;
+    await until("the problem", 120_000, async () => problem.test(await status()), 1_000);
+    const { stderr } = await site.manager.skep("volume", "prune", "--cluster", "-f");
+    assert.match(stderr, /copy of volume data on h2 is kept/);
+    assert.equal(readFileSync(join(staleFolder(), "table/rows"), "utf8"), "old\nnew\n");
+  });
+
+  it("says why a restore into a new volume has failed, and leaves the name free", async () => {
+    const args = ["restore", `--copy=${copyId}`, "--into=fifth", "--node=h3", "data"];
+    // The small disk has free space, but too few inodes for these files.
+    for (let at = 0; at < 300; at++) writeFileSync(join(staleFolder(), `file${at}`), "");
+    const limitInodes = (count: number) =>
+      execFileSync("mount", ["-o", `remount,nr_inodes=${count}`, site.volumesOf(site.small)]);
+    const { files, ffree } = statfsSync(site.volumesOf(site.small));
+    limitInodes(files - ffree + 100);
+    await refused(/volume fifth did not get the data: node h3: .*(space|full)/is, ...args);
+    await refused(/no node has a volume fifth/, "inspect", "--cluster", "fifth");
+    limitInodes(files);
+    await volume(...args);
+    assert.ok(existsSync(join(await folderOf("fifth"), "file299")));
   });
 });

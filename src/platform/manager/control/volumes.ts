@@ -10,6 +10,7 @@ import type { Transaction } from "../../../store/store-view.ts";
 import { backupStatus, requestBackup, requestRestore } from "../data/backups/backup-requests.ts";
 import { requestClone } from "../data/backups/request-clone.ts";
 import { requestVerify } from "../data/backups/verify/verification.ts";
+import { checkTransferNotFailed } from "../data/volumes/failed-transfers.ts";
 import { listVolumes } from "../data/volumes/list-volumes.ts";
 import { noSuchVolume, planPrune, planRemoval } from "../data/volumes/remove-volumes.ts";
 import { requestMove, requestUse } from "../data/volumes/requests.ts";
@@ -53,9 +54,11 @@ export function volumeMethods(deps: PlatformControlDeps): VolumeMethods {
     return requestRestore(tx, request, optionalNode(tx, request.node), context());
   }
   return {
-    async listVolumes({ ref }) {
+    async listVolumes({ ref, transferId }) {
       await readBarrier();
       const volumes = listVolumes(store.view(), ref);
+      if (transferId && !volumes.some(({ failure }) => failure?.transferId === transferId))
+        checkTransferNotFailed(store.view(), ref, transferId);
       if (ref !== "" && volumes.length === 0) throw noSuchVolume(ref);
       return { volumes };
     },

@@ -205,7 +205,7 @@ export class CopySizes {
 }
 
 /** Runs `du` on a folder. Ignores the exit code, which is 1 if a file vanishes during the scan. */
-export async function runDu(path: string, ...flags: string[]): Promise<string> {
+async function runDu(path: string, ...flags: string[]): Promise<string> {
   const args = ["-skx", ...flags, "--", `${path}/.`];
   return (await tryCommand(existsSync(gnuDu) ? gnuDu : "du", args, { timeoutMs: measureTimeoutMs }))
     .stdout;

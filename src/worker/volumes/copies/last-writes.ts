@@ -1,9 +1,10 @@
 import type { Clock } from "../../../base/clock.ts";
+import { tryCommand } from "../../../base/command.ts";
 import type { Copy } from "./copy.ts";
-import { runDu } from "./copy-sizes.ts";
 
 /** How long a copy whose scan has failed waits for the next one. */
 const retryMs = 60_000;
+const scanTimeoutMs = 3_600_000;
 
 type ScannedCopy = Pick<Copy, "id" | "state" | "sinceMs" | "dataPath">;
 
@@ -57,12 +58,26 @@ function keyOf({ id, state, sinceMs }: ScannedCopy): string {
   return `${id} ${state} ${sinceMs}`;
 }
 
-// A write sets both the mtime and the ctime. The mtime alone may lie in the future, and the ctime alone also changes
-// when a move or a restore creates the files. NaN if the scan fails.
+// A write sets both the mtime and the ctime of a file, so the earlier of the two counts. The mtime alone may lie in the
+// future, and the ctime alone also changes when a move or a restore creates the file. NaN if the scan fails.
 async function lastWriteMs(folder: string): Promise<number> {
-  const latestMs = async (flag: string) => {
-    const line = await runDu(folder, flag, "--time-style=full-iso").catch(() => "");
-    return Date.parse(line.split("\t")[1] ?? "");
+  let latestMs = 0;
+  let partialLine = "";
+  const onStdout = (chunk: Buffer): void => {
+    const lines = (partialLine + chunk.toString()).split("\n");
+    partialLine = lines.pop() ?? "";
+    for (const line of lines)
+      latestMs = Math.max(latestMs, Math.min(...line.split(" ").map(secondsTextToMs)));
   };
-  return Math.min(await latestMs("--time"), await latestMs("--time=ctime"));
+  const args = [`${folder}/.`, "-xdev", "-printf", "%T@ %C@\\n"];
+  const result = await tryCommand("find", args, { onStdout, timeoutMs: scanTimeoutMs }).catch(
+    () => undefined,
+  );
+  return result?.exitCode === 0 ? latestMs : Number.NaN;
+}
+
+// Cuts the text, because a float cannot hold nanoseconds and might round up.
+function secondsTextToMs(text: string): number {
+  const [seconds, fraction = ""] = text.split(".");
+  return Number(seconds) * 1000 + Number(fraction.padEnd(3, "0").slice(0, 3));
 }

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { systemClock } from "../../../../src/base/clock.ts";
 import { LastWrites } from "../../../../src/worker/volumes/copies/last-writes.ts";
+import { until } from "../../../support/until.ts";
 
 describe("the last write to a copy", () => {
   let dataPath = "";
@@ -29,6 +30,16 @@ describe("the last write to a copy", () => {
   it("is not the date of a file from the future", async () => {
     utimesSync(file(), 2 ** 31 - 1, 2 ** 31 - 1);
     assert.equal(await scan(), Number(statSync(file(), { bigint: true }).ctimeMs));
+  });
+
+  it("does not combine the date of one file with the ctime of another", async () => {
+    utimesSync(file(), 2 ** 31 - 1, 2 ** 31 - 1);
+    const ctimeMs = (path: string) => Number(statSync(path, { bigint: true }).ctimeMs);
+    await until("the folder has a later ctime", 10_000, () => {
+      utimesSync(dataPath, 1_000, 1_000);
+      return ctimeMs(dataPath) > ctimeMs(file());
+    });
+    assert.equal(await scan(), ctimeMs(file()));
   });
 
   it("is unknown for an active copy, and if the scan fails", async () => {

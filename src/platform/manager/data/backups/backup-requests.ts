@@ -11,7 +11,6 @@ import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { isExcludedFromBackups } from "../../../../model/backups/backup-labels.ts";
 import { toTimestamp } from "../../../../model/time.ts";
 import { hostnameOf } from "../../../../model/volumes/copies.ts";
-import { usableHomeCopyOf } from "../../../../model/volumes/home-state.ts";
 import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
@@ -86,7 +85,7 @@ export function requestRestore(
   const transferId = context.newId();
   const { allowsMetadataLoss } = request;
   for (const { ref, snapshotId, diskBytes } of restored) {
-    const backupAt = failoverBackupTime(tx, { ...request, ref, snapshotId });
+    const backupAt = ownBackupTime(tx, { ...request, ref, snapshotId });
     const plan = {
       kind,
       node,
@@ -100,14 +99,13 @@ export function requestRestore(
   return { transferId, volumeIds: restored.map(({ ref }) => ref) };
 }
 
-// The time of the backup, if it replaces a copy that cannot be used now. Whoever replaces a usable copy means to drop its
-// newer writes.
-function failoverBackupTime(
+// The time of the backup, if it is one of the volume that it replaces.
+function ownBackupTime(
   view: StoreView,
   { ref, snapshotId, backupAt, isFromOther }: Omit<RestoreVolumeRequest, "node">,
 ): Timestamp | undefined {
   const volume = view.get("volume", ref);
-  if (volume === undefined || isFromOther || usableHomeCopyOf(view, volume)) return undefined;
+  if (volume === undefined || isFromOther) return undefined;
   // The repository has the time only in seconds, so the record of the last backup is preferred.
   const last = volume.backups?.result;
   return (

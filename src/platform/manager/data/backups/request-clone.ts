@@ -28,7 +28,9 @@ export function requestClone(
 ): TransferResponse {
   if (!volumeIdForm.test(into))
     throw invalidArgument(`${JSON.stringify(into.slice(0, 60))} is not the name of a volume`);
-  const { node: holder, copy } = chooseCopy(ref, copiesOfRef(tx, ref).copies, copyRef);
+  const { volume, copies } = copiesOfRef(tx, ref);
+  const { node: holder, copy } = chooseCopy(ref, copies, copyRef);
+  if (volume.transfer?.copyId === copy.id) checkNoTransfer(tx, volume);
   if (into === ref) {
     throw invalidArgument(
       `the copy belongs to volume ${ref} already: switch to it with "skep volume use --copy ${copyRef} ${ref} ${hostnameOf(holder)}"`,

@@ -160,11 +160,12 @@ function isStageDone(volume: Volume, node: Node): boolean {
 function withHomeSwitched(volume: Volume, node: Node, nowMs: number): Volume {
   const { transfer, home } = volume;
   if (transfer === null) return volume;
-  const { copyId, kind, backupAt } = transfer;
+  const { copyId, kind, backupAt, isFailover } = transfer;
   const at = toTimestamp(nowMs);
   // A move preserves the identity of the data. Every other kind of transfer replaces the data.
   const dataId = kind === "TRANSFER_MOVE" && home ? (home.dataId ?? home.copyId) : transfer.id;
-  const details = { at, expires: kind === "TRANSFER_MOVE", ...(backupAt && { backupAt }) };
+  const failover = isFailover && { failoverKind: kind, ...(backupAt && { backupAt }) };
+  const details = { at, expires: kind === "TRANSFER_MOVE", ...failover };
   const old = home?.copyId ? [{ copyId: home.copyId, nodeId: home.nodeId, ...details }] : [];
   return {
     ...volume,

@@ -19,6 +19,7 @@ import {
 } from "../../../../model/volumes/home-state.ts";
 import { volumeNamed } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { cloneReading } from "./clone-readers.ts";
 import { effectiveLabelsOf } from "./foreign-users.ts";
 import { withOwner } from "./owner.ts";
 import { tasksAtHome, tasksOf, usersOf } from "./volume-tasks.ts";
@@ -114,11 +115,14 @@ function firstHome(view: StoreView, volume: Volume, home: VolumeHome): VolumeHom
 
 // The record keeps the time, because a node does not report it again until it has scanned the copy after a restart.
 function withLastWrites(view: StoreView, volume: Volume): Volume {
-  if (!volume.replaced.some(({ backupAt }) => backupAt)) return volume;
+  if (!volume.replaced.some(({ failoverKind }) => failoverKind)) return volume;
   const reported = copiesOf(view.all("node"), volume.name).map(({ copy }) => copy);
   const replaced = volume.replaced.map((record) => {
-    const writtenAt = record.backupAt && reported.find(({ id }) => id === record.copyId)?.writtenAt;
-    return writtenAt ? { ...record, writtenAt } : record;
+    const { copyId, nodeId, at, expires, failoverKind } = record;
+    const copy = failoverKind && reported.find(({ id }) => id === copyId);
+    // An empty copy needs no protection. Until it is set aside, the report may predate its last writes.
+    if (copy?.state === "COPY_ASIDE" && copy.isEmpty) return { copyId, nodeId, at, expires };
+    return copy?.writtenAt ? { ...record, writtenAt: copy.writtenAt } : record;
   });
   return { ...volume, replaced };
 }
@@ -137,7 +141,8 @@ function withOldCopiesPruned(view: StoreView, volume: Volume): Volume {
     (copy) =>
       mayExpire &&
       reportedIds.has(copy.copyId) &&
-      (expiryMsOf(copy) ?? Infinity) <= confirmedMs(view),
+      (expiryMsOf(copy) ?? Infinity) <= confirmedMs(view) &&
+      !cloneReading(view, [copy.copyId]),
   );
   const discarded = [...volume.discardedCopyIds, ...expired.map(({ copyId }) => copyId)];
   return {

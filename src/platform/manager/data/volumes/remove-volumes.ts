@@ -7,6 +7,7 @@ import { usableHomeCopyOf } from "../../../../model/volumes/home-state.ts";
 import { currentUsersOf } from "../../../../model/volumes/tracking.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { checkNoCloneReads, cloneReading } from "./clone-readers.ts";
 import {
   groupCopies,
   isHome,
@@ -34,6 +35,7 @@ export function planRemoval(view: StoreView, ref: string, copyRef: string): Remo
   if (copyRef === "") {
     const reason = volumeInUseReason(view, volume, copies, services);
     if (reason !== "") throw refuse(reason);
+    checkNoCloneReads(view, idsOf(copies));
     return removalOf({ ...volume, home: null, hadHome: false, users: [] }, copies);
   }
   const located = chooseCopy(ref, copies, copyRef);
@@ -46,13 +48,14 @@ export function planRemoval(view: StoreView, ref: string, copyRef: string): Remo
     ? volumeInUseReason(view, volume, [located], services)
     : copyInUseReason(view, located);
   if (reason !== "") throw refuse(reason);
+  checkNoCloneReads(view, idsOf([located]));
   return removalOf(volume, [located]);
 }
 
 /**
  * Plans the removal of old, set-aside copies of volumes whose home copy (the valid one) is healthy. With `all`, also
  * removes unused volumes, unless a copy is on a node that is down and might still be using it. A copy that may have
- * newer writes than the backup that replaced it is skipped, and keeps its volume from being removed.
+ * writes that its replacement lacks, or that a clone reads, stays and keeps its volume from being removed.
  */
 export function planPrune(
   view: StoreView,
@@ -68,12 +71,13 @@ export function planPrune(
     const newerIds = volume.replaced.filter(mayHaveNewerWrites).map(({ copyId }) => copyId);
     const newer = copies.filter(({ copy }) => newerIds.includes(copy.id));
     skipped.push(...newer.map((located) => removedCopyOf(volume, located)));
-    if (all && isIdle && newer.length === 0 && !copies.some(({ node }) => isDown(node))) {
+    const kept = copies.filter((it) => newer.includes(it) || cloneReading(view, idsOf([it])));
+    if (all && isIdle && kept.length === 0 && !copies.some(({ node }) => isDown(node))) {
       return removalOf({ ...volume, home: null, hadHome: false, users: [] }, copies);
     }
     const old = copies.filter(
       (located) =>
-        located.copy.state === "COPY_ASIDE" && !isHome(volume, located) && !newer.includes(located),
+        located.copy.state === "COPY_ASIDE" && !isHome(volume, located) && !kept.includes(located),
     );
     return old.length > 0 && usableHomeCopyOf(view, volume) ? removalOf(volume, old) : [];
   });
@@ -143,7 +147,7 @@ function copyInUseReason(view: StoreView, { node, copy }: CopyOnNode): string {
 }
 
 function removalOf(volume: Volume, copies: readonly CopyOnNode[]): Removal {
-  const ids = copies.map(({ copy }) => copy.id);
+  const ids = idsOf(copies);
   // Without a home, only a record that protects newer writes is still needed, until the whole volume is removed.
   const replaced = volume.replaced.filter(
     (record) =>
@@ -154,6 +158,10 @@ function removalOf(volume: Volume, copies: readonly CopyOnNode[]): Removal {
     volume: { ...volume, replaced, discardedCopyIds: [...volume.discardedCopyIds, ...ids] },
     copies: copies.map((located) => removedCopyOf(volume, located)),
   };
+}
+
+function idsOf(copies: readonly CopyOnNode[]): string[] {
+  return copies.map(({ copy }) => copy.id);
 }
 
 function removedCopyOf({ id }: Volume, { node, copy }: CopyOnNode): RemovedCopy {

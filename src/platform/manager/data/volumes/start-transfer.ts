@@ -9,7 +9,9 @@ import { hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { capabilityBlocker, placementBlocker, targetBlocker } from "./blockers.ts";
+import { checkNoCloneReads } from "./clone-readers.ts";
 import { isUnusedByOwner } from "./foreign-users.ts";
+import { isFailover } from "./newer-writes.ts";
 import { placementGroupOf, usersToMove, usersToMoveAll } from "./placement-group.ts";
 import { areStranded, capacityBlocker } from "./stranded-users.ts";
 
@@ -24,7 +26,10 @@ export interface TransferContext {
 
 /** Describes a transfer, which gives a volume a new home (its one valid copy). */
 export interface TransferPlan
-  extends Pick<VolumeTransfer, "source" | "diskBytes" | "backupAt" | "allowsMetadataLoss"> {
+  extends Pick<
+    VolumeTransfer,
+    "source" | "diskBytes" | "backupAt" | "isFailover" | "allowsMetadataLoss"
+  > {
   readonly id: string;
   readonly kind: TransferKind;
   readonly node: Node;
@@ -56,7 +61,7 @@ export function withTransfer(volume: Volume, plan: TransferPlan, context: Transf
 export function startTransfer(
   tx: Transaction,
   volumeId: string,
-  plan: Omit<TransferPlan, "id" | "isRequested">,
+  plan: Omit<TransferPlan, "id" | "isRequested" | "isFailover">,
   context: TransferContext,
   id = context.newId(),
 ): string {
@@ -64,12 +69,14 @@ export function startTransfer(
   const [name = ""] = volumeId.split("@"); // An id is NAME or NAME@SERVICE.
   const volume = stored ?? completeObject("volume", { id: volumeId, name });
   checkNoTransfer(tx, volume);
+  if (plan.copyId !== undefined) checkNoCloneReads(tx, [plan.copyId]);
   const blocker = replacementBlocker(tx, volume, plan.kind, plan.node);
   if (blocker !== "") {
     const text = `volume ${volumeId} cannot go to node ${hostnameOf(plan.node)}: ${blocker}`;
     throw failedPrecondition(text);
   }
-  const started = withTransfer(volume, { ...plan, id, isRequested: true }, context);
+  const failover = isFailover(tx, volume) && { isFailover: true };
+  const started = withTransfer(volume, { ...plan, ...failover, id, isRequested: true }, context);
   if (stored === undefined) tx.create("volume", started);
   else tx.update("volume", started);
   return id;

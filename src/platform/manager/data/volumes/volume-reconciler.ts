@@ -12,6 +12,7 @@ import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { planManagedVolumes } from "../managed/plan-managed.ts";
 import { planVolumeRecords } from "../managed/plan-records.ts";
 import { advanceTransfer } from "./advance-transfer.ts";
+import { removeRecord } from "./failed-transfers.ts";
 import { assertAutomaticChange } from "./invariants.ts";
 import { withOwner } from "./owner.ts";
 import { placementGroupOf } from "./placement-group.ts";
@@ -75,7 +76,7 @@ function reconcileVolume(view: StoreView, id: string, context: TransferContext):
   const stored = view.get("volume", id);
   if (stored === undefined) return { changes: [] };
   const volume = refreshVolume(view, stored);
-  if (volume === undefined) return { changes: [(tx) => tx.remove("volume", id)] };
+  if (volume === undefined) return { changes: [(tx) => removeRecord(tx, stored)] };
   // The write causes an event, after which the next step is planned.
   if (isChanged(view, volume)) return { changes: [(tx) => write(tx, [volume], [])] };
   const plan = planGroup(view, stored, context);

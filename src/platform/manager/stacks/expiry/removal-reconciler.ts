@@ -1,18 +1,19 @@
 import { isClusterError } from "../../../../base/errors.ts";
 import type { StackExpiry } from "../../../../gen/skep/StackExpiry.ts";
 import type { Task } from "../../../../gen/skep/Task.ts";
-import type { Volume } from "../../../../gen/skep/Volume.ts";
+import type { VolumeInfo } from "../../../../gen/skep/VolumeInfo.ts";
 import { type FileTable, fileTables } from "../../../../manager/common/file-references.ts";
 import { shouldRun } from "../../../../manager/orchestrator/task-queries.ts";
 import { mayStillRun } from "../../../../model/may-still-run.ts";
 import { releasesOf, stackOfSpec } from "../../../../model/releases.ts";
 import { timestampMs } from "../../../../model/time.ts";
-import { isDown } from "../../../../model/volumes/copies.ts";
+import { copiesOf, isDown } from "../../../../model/volumes/copies.ts";
 import { stackOfTask } from "../../../../model/volumes/foreign-task.ts";
 import { currentUsersOf } from "../../../../model/volumes/tracking.ts";
 import type { Reconciler } from "../../../../store/reconcile-loop.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { RoutedHosts } from "../../certificates/routed-hosts.ts";
+import { cloneReading } from "../../data/volumes/clone-readers.ts";
 import { planRemoval } from "../../data/volumes/remove-volumes.ts";
 import { putVolume } from "../../data/volumes/volume-reconciler.ts";
 import { removeVariables } from "../variables/stored.ts";
@@ -50,12 +51,11 @@ export function stackRemovalReconciler(remove: Removals): Reconciler {
       const stops = planStops(view, expiry, tasks, remove, nowMs);
       // Everything else is only removed once the services are gone and their tasks have stopped.
       if (stops.length + tasks.length > 0) return { changes: stops, wakeAtMs };
-      const volumeIds = volumesOwnedByStack(view, expiry).map(({ id }) => id);
-      if (volumeIds.some((id) => isBusy(view, view.get("volume", id))))
-        return { changes: [], wakeAtMs };
+      const volumes = volumesOwnedByStack(view, expiry);
+      if (volumes.some((volume) => isBusy(view, volume))) return { changes: [], wakeAtMs };
       return {
         changes: [
-          ...volumeIds.map((id) =>
+          ...volumes.map(({ id }) =>
             unlessInUse((tx) => putVolume(tx, planRemoval(tx, id, "").volume)),
           ),
           ...planObjects(view, stack, remove, nowMs),
@@ -88,7 +88,10 @@ function planStops(
 }
 
 // Whether the volume reconciler still has to finish a transfer, or to notice that the volume's services are gone.
-function isBusy(view: StoreView, volume: Volume | undefined): boolean {
+function isBusy(view: StoreView, { id, name }: VolumeInfo): boolean {
+  const copyIds = copiesOf(view.all("node"), name).map(({ copy }) => copy.id);
+  if (cloneReading(view, copyIds)) return true;
+  const volume = view.get("volume", id);
   if (volume === undefined) return false;
   return (
     volume.transfer !== null ||

@@ -2,8 +2,13 @@ import assert from "node:assert/strict";
 import { must } from "../../../../../../src/base/assert.ts";
 import type { ExecCommand } from "../../../../../../src/gen/skep/ExecCommand.ts";
 import type { MountInput } from "../../../../../../src/gen/skep/Mount.ts";
+import { confirmedMs } from "../../../../../../src/model/agreed-time.ts";
 import { toTimestamp } from "../../../../../../src/model/time.ts";
 import { volumeCommandFor } from "../../../../../../src/platform/manager/data/volumes/commands.ts";
+import {
+  oldCopyRetentionMs,
+  refreshVolume,
+} from "../../../../../../src/platform/manager/data/volumes/refresh-volume.ts";
 import { resolveExecTarget } from "../../../../../../src/platform/manager/exec/exec-target.ts";
 import { returnedCopyProblems } from "../../../../../../src/platform/manager/health/problems/returned-copies.ts";
 import { aCluster } from "../../../../../support/fakes/builders.ts";
@@ -90,14 +95,74 @@ describe("in a swarm with a repository", () => {
     await assert.rejects(cluster.control.cloneCopy(request), /must be upgraded/);
   });
 
-  it("a clone is undone when its source is switched to", async () => {
-    const { nodeId, copyId: copy } = await replace({ isNodeDown: true });
-    cluster.transfers = "stalled";
-    await cluster.control.cloneCopy({ ref: "data", copy, into: "second", node: "", alone: false });
-    await cluster.deploy("second", withVolumes({ volumes: ["second"] }));
-    await cluster.control.useVolume({ ref: "data", node: nodeId, copy, empty: false });
+  const use = (node: string, copy = "") =>
+    cluster.control.useVolume({ ref: "data", node, copy, empty: copy === "" });
+  const clone = (copy: string, into: string, ref = "data") =>
+    cluster.control.cloneCopy({ ref, copy, into, node: "n3", alone: false });
+  const prunedIds = async (all: boolean) =>
+    (await cluster.control.pruneVolumes({ all, dryRun: true })).copies.map(({ copyId }) => copyId);
+
+  const empty = () => use("n3");
+  const failovers = [
+    { name: "an empty volume", start: empty, want: /was started empty/ },
+    { name: "an older copy", start: () => use("n3", "older"), want: /switched to another copy/ },
+    { name: "a clone", start: () => clone("foreign", "data", "other"), want: /with other data/ },
+    { name: "an empty volume, if it is empty too,", start: empty, isEmpty: true },
+    { name: "an empty volume, while it was usable,", start: empty, isUsable: true },
+  ];
+  for (const { name, start, want, isEmpty = false, isUsable } of failovers) {
+    it(`a copy replaced by ${name} is ${want ? "named and spared" : "an ordinary one"}`, async () => {
+      await cluster.deploy("db", withVolumes());
+      const { nodeId, copyId } = must(volume().home, "the home");
+      await cluster.addCopy("n3", "data", { id: "older", state: "COPY_ASIDE" });
+      await cluster.addCopy("n3", "other", { id: "foreign", state: "COPY_ASIDE" });
+      if (!isUsable) await cluster.changeNode(nodeId, withState("DOWN"));
+      await start();
+      await cluster.settle(20_000);
+      await cluster.changeNode(nodeId, withState("READY_NODE"));
+      await cluster.changeInventory(nodeId, ({ copies }) => ({
+        copies: copies.map((copy) => ({ ...copy, isEmpty, writtenAt: toTimestamp(1) })),
+      }));
+      await cluster.settle();
+      assert.match(JSON.stringify(returnedCopyProblems(cluster.view, volume())), want ?? /^\[]$/);
+      assert.equal((await prunedIds(false)).includes(copyId), want === undefined);
+    });
+  }
+
+  it("the source of a running clone is not deleted, switched to or expired", async () => {
+    await cluster.deploy("db", withVolumes());
+    const { nodeId, copyId: copy } = must(volume().home, "the home");
+    await cluster.control.moveVolume({ ref: "data", node: "n2" });
     await cluster.settle(20_000);
-    assert.match(volume("second").failure?.reason ?? "", /is not set aside/);
+    await cluster.control.removeService({ ref: "db" });
+    await cluster.settle();
+    assert.deepEqual(await prunedIds(false), [copy]);
+    cluster.transfers = "stalled";
+    await clone(copy, "second");
+    const busy = /is being restored into volume second/;
+    await assert.rejects(cluster.control.removeVolume({ ref: "data", copy }), busy);
+    await assert.rejects(cluster.control.removeVolume({ ref: "data", copy: "" }), busy);
+    await assert.rejects(use(nodeId, copy), busy);
+    assert.deepEqual([await prunedIds(false), await prunedIds(true)], [[], []]);
+    const at = toTimestamp(confirmedMs(cluster.view) - oldCopyRetentionMs);
+    const expiredIds = () => {
+      const replaced = volume().replaced.map((record) => ({ ...record, at }));
+      return refreshVolume(cluster.view, { ...volume(), replaced })?.discardedCopyIds;
+    };
+    assert.deepEqual(expiredIds(), []);
+    cluster.transfers = "done";
+    await cluster.settle(20_000);
+    assert.deepEqual(expiredIds(), [copy]);
+  });
+
+  it("a failed restore into a new volume keeps its reason, and leaves no volume", async () => {
+    cluster.transfers = "failing";
+    const { transferId } = await restore("new");
+    await cluster.settle();
+    assert.equal(cluster.view.get("volume", "new"), undefined);
+    const list = cluster.control.listVolumes;
+    await assert.rejects(list({ ref: "new", transferId }), /the disk is full/);
+    await assert.rejects(list({ ref: "new" }), /no node has a volume new/);
   });
 
   it("a node runs two restores of volumes in use, and one of unused volumes", async () => {
