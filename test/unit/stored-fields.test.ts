@@ -84,6 +84,8 @@ const rules: Record<string, Rule> = {
   "ReplacedCopy.failoverKind": { ifLost: "the copy counts as any other stale copy, as with 0.7.0" },
   "ReplacedCopy.backupAt": { ifLost: "the copy counts as any other stale copy, as with 0.7.0" },
   "VolumeTransfer.isFailover": { ifLost: "the replaced copy counts as any other, as with 0.7.0" },
+  "TransferFailure.isDataLoss": { ifLost: "the move is retried sooner, as with 0.7.0" },
+  "TransferReport.isDataLoss": { ifLost: "the move is retried sooner, as with 0.7.0" },
   "Cluster.failedTransfers": { ifLost: "the client reports a missing volume, as with 0.7.0" },
   "ReplacedCopy.writtenAt": { ifLost: "the node reports it to the next leader" },
   "TransferKind.TRANSFER_CLONE": { ifLost: "the transfer fails, and no volume changes" },

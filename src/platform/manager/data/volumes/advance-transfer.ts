@@ -32,8 +32,9 @@ export function advanceTransfer(
   nowMs: number,
 ): GroupPlan {
   const node = view.get("node", transfer.toNodeId);
+  const isDataLoss = volumes.some((volume) => transferReportOf(volume, node)?.isDataLoss);
   const cancel = (reason: string): GroupPlan => ({
-    volumes: volumes.map((volume) => withTransferCancelled(volume, reason, nowMs)),
+    volumes: volumes.map((volume) => withTransferCancelled(volume, reason, nowMs, { isDataLoss })),
   });
   if (node === undefined) return cancel("its target was removed from the swarm");
   const group = placementGroupOf(view, volumes[0]);
@@ -72,7 +73,12 @@ export function advanceTransfer(
 }
 
 /** Cancels the volume's transfer and records the failure. `reason` is "" if the transfer is just no longer needed. */
-export function withTransferCancelled(volume: Volume, reason: string, nowMs: number): Volume {
+export function withTransferCancelled(
+  volume: Volume,
+  reason: string,
+  nowMs: number,
+  { isDataLoss = false } = {},
+): Volume {
   const { transfer, failure: before } = volume;
   if (transfer === null) return volume;
   const isRepeated = before !== null && nowMs - timestampMs(before.at) < failuresForgottenMs;
@@ -82,6 +88,7 @@ export function withTransferCancelled(volume: Volume, reason: string, nowMs: num
     at: toTimestamp(nowMs),
     toNodeId: transfer.toNodeId,
     count: isRepeated && !transfer.isRequested ? before.count + 1 : 1,
+    ...(isDataLoss && !transfer.isRequested && { isDataLoss }),
   };
   // TRANSFER_USE switches to an existing copy, which must survive. Other kinds leave a partial copy behind.
   const discarded = transfer.kind === "TRANSFER_USE" ? [] : [transfer.copyId];

@@ -42,6 +42,8 @@ export interface GroupPlan {
 
 /** Exponential backoff after a failed move. */
 const retries = { initialMs: 10_000, maxMs: 10 * 60_000 };
+/** The delay after a move whose copy differed from its source. Each attempt stops the tasks, and is likely to fail again. */
+const dataLossRetryMs = 60 * 60_000;
 /** How often a blocked move is rechecked. Capacity can free up on other nodes without any event for the volume. */
 const recheckMs = 5_000;
 /** The maximum number of automatic moves from one node at a time. Further groups wait. */
@@ -68,7 +70,12 @@ export function planMove(
   if (foreignVolumesOf(view, group).some((volume) => isLeaving(view, volume)))
     return waitWithoutBlocker();
   const failure = group.find((volume) => volume.failure !== null)?.failure;
-  const retryAtMs = failure ? timestampMs(failure.at) + backoffMs(retries, failure.count) : 0;
+  const delayMs = failure?.isDataLoss ? dataLossRetryMs : backoffMs(retries, failure?.count ?? 1);
+  const retryAtMs = failure ? timestampMs(failure.at) + delayMs : 0;
+  if (failure?.isDataLoss && retryAtMs > nowMs) {
+    const text = `its move has failed and will be tried again after an hour: ${failure.reason}; to try now, run "skep volume move ${group[0]?.id} NODE"`;
+    return blockedBy(text, retryAtMs);
+  }
   if (failure && retryAtMs > nowMs) {
     const text = `its move has failed ${failure.count} times and will be tried again: ${failure.reason}`;
     return blockedBy(failure.count > 1 ? text : "", retryAtMs);

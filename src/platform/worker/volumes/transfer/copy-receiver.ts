@@ -131,9 +131,10 @@ export class CopyReceiver {
   #fail({ name }: VolumeOrder, error: unknown): void {
     const err = errorMessage(error) || "it failed without a reason";
     this.#deps.log.warn({ volume: name, err }, "could not receive a volume");
-    const isFull = !isClusterError(error, "DATA_LOSS") && /no space left|ENOSPC/i.test(err);
+    const isDataLoss = isClusterError(error, "DATA_LOSS");
+    const isFull = !isDataLoss && /no space left|ENOSPC/i.test(err);
     const failure = isFull ? "the disk is full" : err.slice(0, failureLengthMax);
-    this.#updateReport({ isDone: false, failure });
+    this.#updateReport({ isDone: false, failure, ...(isDataLoss && { isDataLoss }) });
   }
 
   #updateReport(fields: Partial<TransferReport>): void {

@@ -159,6 +159,14 @@ table(
     ],
     "says nothing of a first failure": [[failedNow(1)], stays("")],
     "tells of a second one": [[failedNow(2)], stays(/failed 2 times .*: full$/)],
+    "waits an hour after its copy has differed": [
+      [{ failure: { count: 1, isDataLoss: true, at: toTimestamp(nowMs - 59 * 60_000) } }],
+      stays(/tried again after an hour/),
+    ],
+    "is tried again after that hour": [
+      [{ failure: { count: 1, isDataLoss: true, at: toTimestamp(nowMs - 60 * 60_000) } }],
+      goesTo("node2"),
+    ],
     "needs rsync on the target": [
       [{}, { node: [source, aHost(2, { volumes: { missingPrograms: ["rsync"] } })] }],
       stays(/host2 has no rsync/),
