@@ -82,9 +82,13 @@ export const timeFields: Readonly<Record<string, TimeKind>> = {
   "HeldTag.atMs": "fixed",
   "LocalRestarts.atMs": "fixed",
   "NodeCertificate.allEndedAt": "fixed",
+  "ReplacedCopy.backupAt": "fixed",
+  "ReplacedCopy.writtenAt": "fixed",
   "Setback.retryAt": "fixed",
   "SitePair.expiresAt": "fixed",
   "SitePair.validFrom": "fixed",
   "StackExpiry.at": "fixed",
   "VolumeCopy.since": "fixed",
+  "VolumeCopy.writtenAt": "fixed",
+  "VolumeTransfer.backupAt": "fixed",
 };

@@ -110,6 +110,7 @@ describe("a reset of the cluster clock", () => {
     );
     const durations = [
       "AgreedTime.clusterAheadMs",
+      "BackupReport.pauseMs",
       "BackupResult.pauseMs",
       "Election.delayMs",
       "FloatingAddress.hookTimeoutMs",
@@ -119,6 +120,7 @@ describe("a reset of the cluster clock", () => {
       "StackExpiry.lifetimeMs",
       "Task.startPeriodMs",
       "TaskReason.allowedMs",
+      "VolumeBackups.pausedMs",
       "WrongClock.aheadMs",
     ];
     const inEntries = /^(StoreEntry|ClockReset)\./;
