@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ClusterVolumeJson } from "../../../src/api/wire/cluster-volume.ts";
 import { must } from "../../../src/base/assert.ts";
@@ -121,13 +121,26 @@ describe("a volume between ext4, XFS and Btrfs", function () {
   });
 
   it("stays if rsync skips an attribute and reports success", async () => {
-    shell("xfs", "setfattr -n user.rsync.%stat -v 1 owned");
+    const wrapper = join(programsOf(nodeWith("ext4")), "rsync");
+    const script = `#!/bin/sh\nexec /usr/bin/rsync --filter='-x user.colour' "$@"\n`;
+    writeFileSync(wrapper, script, { mode: 0o755 });
     assert.match(
       failed("the move", await cluster.first.skep(...moveTo("ext4"))),
-      /differs from the source: "owned" has lost its extended attribute user.rsync.%stat/,
+      /differs from the source: "attributes" has lost its extended attribute user.colour/,
     );
-    shell("xfs", "setfattr -x user.rsync.%stat owned");
+    rmSync(wrapper);
     await assertValidOn("xfs", files);
+  });
+
+  it("keeps the attributes of rsync --fake-super, and restores linked symlinks and devices", async () => {
+    shell("xfs", "mkdir more; cd more; touch file; setfattr -n user.rsync.%stat -v 1 file");
+    shell("xfs", "cd more; ln -s file a; ln -P a b; mknod c c 0 0; ln c d");
+    await skep(cluster.first, ...moveTo("ext4"));
+    await skep(cluster.first, "volume", "backup", "data");
+    await skep(cluster.first, ...restoreOn("ext4"));
+    assert.ok(filesOn("ext4", "restored").some((line) => line.includes("user.rsync.%stat")));
+    shell("ext4", "rm -r more");
+    await skep(cluster.first, ...moveTo("xfs"));
   });
 
   describeRestores("this host's restic", () => files);

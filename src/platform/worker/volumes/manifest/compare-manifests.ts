@@ -1,4 +1,11 @@
-import { describeDifference, type Entry, precedes, quotePath, splitLine } from "./entry.ts";
+import {
+  describeDifference,
+  type Entry,
+  isReference,
+  precedes,
+  quotePath,
+  splitLine,
+} from "./entry.ts";
 import { HardLinkCheck } from "./hard-links.ts";
 import { linesOf } from "./lines.ts";
 
@@ -32,7 +39,9 @@ async function* differencesOf(request: ManifestComparison): AsyncGenerator<strin
       const [copyJson, copyInode] = splitLine(copy.value ?? "");
       const mismatch = json === copyJson ? undefined : mismatchOf(json, copyJson);
       if (mismatch !== undefined) yield mismatch.text;
-      else if (inode !== "" || copyInode !== "") await links.add(json, inode, copyInode);
+      // restic restores each name of a symbolic link or device as an inode of its own.
+      else if (inode + copyInode !== "" && !isReference(json))
+        await links.add(json, inode, copyInode);
       if (mismatch?.onlyIn !== "copy") original = await originals.next();
       if (mismatch?.onlyIn !== "original") copy = await copies.next();
     }

@@ -21,6 +21,7 @@ export type Entry = readonly [
 const permissionBits = 0o7777;
 const symlinkType = 0o120000;
 const fileType = 0o100000;
+const deviceTypes = [0o020000, 0o060000];
 /** Longer names are shown by their end. */
 const shownLengthMax = 100;
 
@@ -32,6 +33,12 @@ export function formatLine(entry: Entry, inode: string): string {
 export function splitLine(line: string): [json: string, inode: string] {
   const tab = line.lastIndexOf("\t");
   return [line.slice(0, tab), line.slice(tab + 1)];
+}
+
+/** Whether the entry is a symbolic link or a device, which behaves the same whether or not its names share an inode. */
+export function isReference(json: string): boolean {
+  const type = (JSON.parse(json) as Entry)[1] & ~permissionBits;
+  return type === symlinkType || deviceTypes.includes(type);
 }
 
 /** Whether the first path precedes the second in a manifest. */

@@ -12,7 +12,9 @@ export function transportOf(isRemote: boolean, changesFolder: string | undefined
 }
 
 const shared = [
-  ...["--archive", "--hard-links", "--acls", "--xattrs", "--sparse", "--numeric-ids"],
+  ...["--archive", "--hard-links", "--acls", "--sparse", "--numeric-ids"],
+  // Given once, it omits the attributes in which an application's own `rsync --fake-super` has stored owners and modes.
+  ...["--xattrs", "--xattrs"],
   // Patch large files in place instead of rewriting them. `listing.ts` makes that safe for hard links.
   ...["--inplace", "--no-whole-file"],
 ];

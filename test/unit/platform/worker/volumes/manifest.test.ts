@@ -36,6 +36,10 @@ asyncTable(
       "seq 2500 | xargs touch; cp -a [0-9]* ../original",
       undefined,
     ],
+    "are equal if a symbolic link is no longer shared": [
+      "ln -P ../original/l ../original/m; ln -s g m",
+      undefined,
+    ],
     "show a missing folder": ["rm -r d", '"d" is missing (the first of 3 differences)'],
     "show a missing last file": ["rm l", '"l" is missing'],
     "show an additional file": ["touch d/z", '"d/z" is not in the original'],
