@@ -34,7 +34,7 @@ const [logs, filler, volume] = [
 ];
 
 try {
-  await giveVolumesFileSystem(daemon, { kind, sizeMiB: 20_000 });
+  await giveVolumesFileSystem(daemon, { kind, sizeMiB: 40_000 });
   await awaitDaemon();
   await fillDatabase();
   await startLoad((...args) => db.run(args.shift() ?? "", ...args), {
@@ -77,6 +77,7 @@ async function fillDatabase(): Promise<void> {
     `INSERT INTO archive SELECT id, repeat(md5(id::text), 31250) FROM generate_series(1, ${archiveMegabytes}) id`,
     "VACUUM FREEZE archive",
     "CHECKPOINT",
+    "CHECKPOINT", // Removes the log that was written during the first.
   );
 }
 

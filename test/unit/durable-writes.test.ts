@@ -16,7 +16,8 @@ const exceptions: Readonly<Record<string, string>> = {
     runtime/freezer/thaw-guard runtime/reusable-containers runtime/step-runner runtime/userns/idmapped-mounts
     platform/worker/project-files/file-mounts platform/worker/proxy/driver platform/worker/proxy/haproxy/folder platform/worker/proxy/haproxy/master
     worker/volumes/subpath builder/context/cached-context builder/files/digest-cache runtime/debug/mount-tools
-    platform/worker/volumes/backups/baseline platform/worker/volumes/backups/baselines platform/worker/volumes/backups/pre-upload`,
+    platform/worker/volumes/backups/baseline platform/worker/volumes/backups/baselines platform/worker/volumes/backups/pre-upload
+    platform/worker/volumes/backups/placeholders`,
   "the files are temporary, or their content does not matter": `
     base/restic/runner builder/files/download builder/files/external-sources builder/run/mount-points
     cli/dashboard/open-browser cli/logs/sort-lines daemon/cluster/start-reserve platform/worker/volumes/manifest/hard-links

@@ -43,6 +43,7 @@ for (const [title, findRestic] of Object.entries(restics)) {
     withFullDisk("ext4", findRestic);
     describeSuccesses();
     describeFailures();
+    describeFewInodes();
   });
 }
 
@@ -78,6 +79,17 @@ function describeSuccesses(): void {
     });
     await node.settle();
     await node.backUpAndCompare();
+  });
+}
+
+function describeFewInodes(): void {
+  it("needs no second inode for each file of a pre-upload", async () => {
+    node.shell(`rm ../filler; mkdir many ../inodes; (cd many; seq 3000 | xargs touch)
+      (cd ../inodes; seq $(($(df --output=iavail . | tail -1) - 4096 - 4600)) | xargs touch)
+      ${overwrite("table")}; ${leaveFree(24)}`);
+    await node.settle();
+    await node.backUpAndCompare();
+    assert.notEqual(node.restic.reusedLive, undefined);
   });
 }
 
@@ -124,6 +136,24 @@ for (const kind of ["xfs", "btrfs"] as const) {
         });
         assert.equal(node.restic.reusedLive, undefined);
       }
+    });
+
+    it("clones it if it changes only after a pass has listed it", async () => {
+      await node.settle();
+      await node.backUpAndCompare();
+      await node.backUpAndCompare({ inLivePass: "printf x 1<> table" });
+    });
+
+    it("clones it although a larger file has vanished", async () => {
+      node.shell(`${overwrite("table")}; truncate -s 1G temporary`);
+      await node.backUpAndCompare({ afterSurvey: "rm temporary", beforePause: overwrite("table") });
+      assert.equal(node.restic.reusedLive, undefined);
+    });
+
+    it("gives a clone no ACL that its folder would pass on", async () => {
+      node.shell("head -c 2M /dev/urandom > plain; mv plain deep/er");
+      await node.settle();
+      await node.backUpAndCompare();
     });
   });
 }

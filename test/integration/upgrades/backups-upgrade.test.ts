@@ -83,16 +83,18 @@ for (const version of ["0.6.0", "0.7.0"] as const) {
       }
     });
 
-    it("are followed by backups that an old node restores, and expires once it is upgraded", async () => {
+    it("are followed by backups that an old node restores, and that the leader expires for it", async () => {
       const secondNew = await backUp();
       for (const [index, { id, content }] of [firstNew, secondNew].entries()) {
         await run(`volume restore data --at ${id} --into new${index} --node h3`);
         assertContent(storage.content(h3, `new${index}`), content, `backup ${id} differs`);
       }
       await run("volume move data h3");
-      // The old node could delete a backup after an incomplete listing, so the leader gives it no retention policy.
+      // The old node could delete a backup after an incomplete listing, so the leader applies the policy itself.
       const ofOldNode = await backUp();
-      await assertOnly([held, ...old.slice(2), firstNew, secondNew, ofOldNode], []);
+      const hasExpired = async () => (await storage.backups()).length === 4;
+      await until("the leader's expiry", 180_000, hasExpired, 2_000);
+      await assertOnly([held, firstNew, secondNew, ofOldNode], []);
       await h3.restartAs(projectRoot);
       await storage.settle();
       await assertOnly([held, secondNew, ofOldNode, await backUp()], [...old, firstNew]);

@@ -24,8 +24,11 @@ const none = Buffer.alloc(0);
 
 /** Scripts that run in the volume at the steps of a backup. One that fails makes the step fail. */
 export interface BackupHooks {
+  readonly afterSurvey?: string;
   readonly beforeLiveUpload?: string;
   readonly afterLiveUpload?: string;
+  /** Runs between the listing and rsync of the first live pass. */
+  readonly inLivePass?: string;
   readonly beforePause?: string;
   /** Runs after the last pass, while the volume counts as frozen. */
   readonly afterPause?: string;
@@ -140,12 +143,22 @@ export class BackupNode {
       keep: "",
       parentSnapshotId: this.lastBackupId,
     };
+    const awaitTurn = async () => {
+      restic.hook("afterSurvey");
+      return false;
+    };
+    let hasListed = false;
+    const onProgress = (phase: string, doneBytes?: number) => {
+      if (hasListed || phase !== "BACKUP_COPYING" || doneBytes !== 0) return;
+      hasListed = true;
+      restic.hook("inLivePass");
+    };
     const members = [{ volume: { id: "data", name: "data" }, command: () => order }];
     const job = {
       members,
       access,
-      onProgress: () => {},
-      awaitTurn: async () => false,
+      onProgress,
+      awaitTurn,
       pause: { totalMs: 0 },
       ...call,
     };

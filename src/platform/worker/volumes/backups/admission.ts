@@ -11,14 +11,18 @@ const fixedBytes = 8 * 1024 * 1024;
 const entryBytes = 4 * 1024;
 
 /** Chooses the waiting backup that may start now, if any. `waiting` is in order of arrival. */
-export function nextToStart<Backup extends { readonly size: BackupSize }>(
+export function nextToStart<
+  Backup extends { readonly size: BackupSize; readonly needsIdleNode?: boolean },
+>(
   waiting: readonly Backup[],
   running: readonly { readonly size: BackupSize; readonly sinceMs: number }[],
   nowMs: number,
 ): Backup | undefined {
   const [first, second] = running;
   if (first === undefined) return waiting[0];
-  const [smallest] = waiting.toSorted((a, b) => costOf(a) - costOf(b));
+  const [smallest] = waiting
+    .filter(({ needsIdleNode }) => !needsIdleNode)
+    .sort((a, b) => costOf(a) - costOf(b));
   if (smallest === undefined || running.length >= runningMax) return undefined;
   const isSmall = running.every((other) => sizeRatio * costOf(smallest) <= costOf(other));
   const hasRunLong = second === undefined && nowMs - first.sinceMs >= aloneMsMax;

@@ -1,5 +1,5 @@
 import { createReadStream, existsSync } from "node:fs";
-import { link, truncate } from "node:fs/promises";
+import { link, statfs, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { lastListingFile, pinnedFile } from "../rsync/listing.ts";
 import { foldersIn, runInCopy } from "./scratch.ts";
@@ -13,6 +13,9 @@ import { foldersIn, runInCopy } from "./scratch.ts";
 
 /** The unit of `find`'s block counts. */
 export const blockBytes = 512;
+
+/** How many files are turned into placeholders at a time. */
+const batchSizeMax = 20_000;
 
 /** The file in the work folder with the volume's listing records whose content the parent snapshot is proven to have. */
 export const confirmedFile = "confirmed";
@@ -63,10 +66,15 @@ comm -z -12 "known-$1" ${lastListingFile} > ${confirmedFile}
 `;
 
 // The mtimes are saved in `times`, because Node cannot set nanoseconds.
-const emptyScript = `
+const emptyBatchScript = `
 mkdir /work/times
-cut -z -d ' ' -f 3- /work/chosen | xargs -0r cp --parents --attributes-only --preserve=timestamps -t /work/times
-cut -z -d ' ' -f 3- /work/chosen | xargs -0r truncate -s 0
+xargs -0r cp --parents --attributes-only --preserve=timestamps -t /work/times < /work/batch
+xargs -0r truncate -s 0 < /work/batch
+`;
+
+const restoreTimesScript = `
+cp -RT --attributes-only --preserve=timestamps /work/times /data
+rm -rf /work/times
 `;
 
 /** Leaves only what a baseline consists of in the work folder, and has the next pass start from its records. */
@@ -77,7 +85,6 @@ ln ${confirmedFile} "known-$1"
 `;
 
 const finishScript = `
-cp -RT --attributes-only --preserve=timestamps /work/times /data
 ${listPins}
 ${resetWorkFolder}
 `;
@@ -111,19 +118,43 @@ export async function replaceWithPlaceholders(folder: string, signal: AbortSigna
 
 /** Turns the files in the work folder's list `chosen`, with records "INODE SIZE PATH", into placeholders of that size. */
 export async function createPlaceholders(folder: string, signal: AbortSignal): Promise<void> {
-  const { to, workFolder } = foldersIn(folder);
-  await runInCopy(folder, emptyScript, signal);
-  for await (const record of recordsOf(join(workFolder, "chosen"))) {
-    signal.throwIfAborted();
-    const [inode = "", size, ...words] = record.split(" ");
-    // Safe from symlinks: the paths are from a `find` in the copy, which no container can access.
-    const path = Buffer.concat([Buffer.from(`${to}/`), Buffer.from(words.join(" "), "latin1")]);
-    const pin = join(workFolder, "pins", inode);
-    if (existsSync(pin)) continue; // Another name of a hard-linked file.
-    await link(path, pin);
-    if (size !== "0") await truncate(pin, Number(size));
+  // Each file of a batch takes a second inode meanwhile. Btrfs has no fixed number of inodes, and reports none.
+  const { files, ffree } = await statfs(folder);
+  const batchSize = files === 0 ? batchSizeMax : Math.min(Math.ceil(ffree / 20), batchSizeMax);
+  let batch: string[] = [];
+  for await (const record of recordsOf(join(foldersIn(folder).workFolder, "chosen"))) {
+    if (batch.push(record) < batchSize) continue;
+    await createBatch(folder, batch, signal);
+    batch = [];
   }
+  if (batch.length > 0) await createBatch(folder, batch, signal);
   await runInCopy(folder, finishScript, signal);
+}
+
+async function createBatch(
+  folder: string,
+  records: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  const { to, workFolder } = foldersIn(folder);
+  const files = records.map((record) => {
+    const [inode = "", size, ...words] = record.split(" ");
+    return { pin: join(workFolder, "pins", inode), size: Number(size), name: words.join(" ") };
+  });
+  await writeFile(
+    join(workFolder, "batch"),
+    files.map(({ name }) => `${name}\0`).join(""),
+    "latin1",
+  );
+  await runInCopy(folder, emptyBatchScript, signal);
+  for (const { pin, size, name } of files) {
+    signal.throwIfAborted();
+    // Safe from symlinks: the paths are from a `find` in the copy, which no container can access.
+    const path = Buffer.concat([Buffer.from(`${to}/`), Buffer.from(name, "latin1")]);
+    if (!existsSync(pin)) await link(path, pin); // It exists for another name of a hard-linked file.
+    if (size > 0) await truncate(pin, size);
+  }
+  await runInCopy(folder, restoreTimesScript, signal);
 }
 
 /** Undoes the passes of a backup that did not finish, so that its scratch copy is a baseline again. */

@@ -1,5 +1,5 @@
 import { relative } from "node:path";
-import { newRecordsFile } from "../rsync/listing.ts";
+import { changesFile, changesMax, lastListingFile, newRecordsFile } from "../rsync/listing.ts";
 import { runScript } from "../rsync/run-script.ts";
 import type { BackupSource } from "./backup-job.ts";
 import { foldersIn } from "./scratch.ts";
@@ -8,31 +8,43 @@ import { largestFile } from "./survey.ts";
 // Before Linux 5.18, a reflink cannot cross mounts. These scripts therefore see the folder of all volumes, and cannot
 // follow symlinks instead. $1 is the volume's data within it, and $2 the copy.
 
+// Fails without reflinks, or if the volume is a mount of its own, which looks empty here. Btrfs also refuses to clone
+// files that have copy-on-write turned off, so the largest changed file is tried too, unless it has vanished.
 const probeScript = `
 cd "$1"
-xargs -0r -I {} cp -P -R --reflink=always -T -- {} "/data/$2.probe" < /work/${largestFile} || failed=1
-rm -rf "/data/$2.probe"
-[ -z "$failed" ]
+probe="/data/$2.probe"
+trap 'rm -rf "$probe" "$probe.clone"' EXIT
+echo probe > "$probe"
+cp --reflink=always "$probe" "$probe.clone"
+[ -n "$(find . -mindepth 1 -print -quit)" ]
+xargs -0r sh -c 'cp -PRT --reflink=always -- "$1" "$0" || [ ! -f "$1" ]' "$probe.clone" < /work/${largestFile}
 `;
+
+/** Live passes keep rsync away from larger files, because it would read them in full, or write into a placeholder. */
+const rsyncBytesMax = 999_999;
+const printLargePaths = `sed -zEn 's/^[0-9]{7,}[+][^ ]* //p'`;
 
 // rsync copies whatever could not be cloned, and corrects the attributes.
 const cloneRecords = `cut -z -d ' ' -f 2- | xargs -0r cp --archive --reflink=always --remove-destination --parents -t "/data/$2" -- 2> /dev/null || :`;
 
-const lastScript = `
-cd "$1"
-sed -z '/^:/d' /work/${newRecordsFile} | ${cloneRecords}
-`;
-
-/** rsync matches each file against each pattern. */
-const exclusionsMax = 500;
-
 // A file that is being written would be outdated at once, and cloning it blocks its writer. So it is left to the last
-// pass. If it has 1 MB or more, it is also hidden from rsync, which would read all of it.
+// pass.
 const liveScript = `
 cd "$1"
 sed -zE '/^:/d; /^[^ ]*:recent /d' /work/${newRecordsFile} | ${cloneRecords}
-sed -zEn 's/^([0-9]{7,})[^ ]*:recent [.]/\\1 /p' /work/${newRecordsFile} | sort -znr -S 8M | head -zn ${exclusionsMax} |
-  cut -z -d ' ' -f 2- | sed -zE '/[\\n\\r]/d; /[*?[]/s/[*?[\\\\]/\\\\&/g' | tr '\\0' '\\n' > /work/excluded
+${printLargePaths} /work/${newRecordsFile} >> /work/unchecked
+`;
+
+// Also has rsync check the large files that the live passes have cloned, since cp can leave them an inherited ACL.
+const lastScript = `
+cd "$1"
+sed -z '/^:/d' /work/${newRecordsFile} | ${cloneRecords}
+cd /work
+if [ -e ${changesFile} ] && [ -s unchecked ]; then
+  sort -zu -S 8M -o unchecked unchecked
+  ${printLargePaths} ${lastListingFile} | sort -z -S 8M | comm -z -12 - unchecked | sort -zu -S 8M -o ${changesFile} - ${changesFile}
+  [ "$(tr -cd '\\0' < ${changesFile} | wc -c)" -le ${changesMax} ] || rm ${changesFile}
+fi
 `;
 
 /** Whether the files of a surveyed volume can be cloned into its scratch folder. `root` holds both. */
@@ -56,7 +68,7 @@ export async function cloneChanges(
   { root, isLive, signal }: { root: string; isLive: boolean; signal: AbortSignal },
 ): Promise<string[]> {
   await run(isLive ? liveScript : lastScript, source, root, signal);
-  return isLive ? ["--exclude-from=/work/excluded"] : [];
+  return isLive ? [`--max-size=${rsyncBytesMax}`] : [];
 }
 
 function run(

@@ -15,7 +15,7 @@ const withoutRecent = "sed -z '/^[0-9+]*:[0-9]*:recent /d'";
 const withoutLinkCounts = "sed -zE 's/^f:([3-9]|[0-9]{2,}):/f:2:/'";
 
 /** rsync holds a file list in memory, so with more changes than this it walks the whole tree instead. */
-const changesMax = 20_000;
+export const changesMax = 20_000;
 
 /** The file in the work folder that lists the entries for rsync to check. If it is missing, rsync checks everything. */
 export const changesFile = "changes";

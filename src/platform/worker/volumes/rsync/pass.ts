@@ -64,10 +64,10 @@ export async function runPass(options: PassOptions): Promise<void> {
     },
   });
   onProgress?.(0, totalBytes);
-  const changesFolder = existsSync(join(workFolder, changesFile)) ? workFolder : undefined;
-  const transport = transportOf(from.isRemote, changesFolder);
   const filters = attributeFilters(await fileSystemOf(to));
   const moreArguments = [...filters, ...((await options.beforeRsync?.()) ?? [])];
+  const changesFolder = existsSync(join(workFolder, changesFile)) ? workFolder : undefined;
+  const transport = transportOf(from.isRemote, changesFolder);
   await runStep(options, {
     step: "rsync",
     changesFolder,

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
+import { ClusterError } from "../../../../../src/base/errors.ts";
 import {
   aloneMsMax,
   nextToStart,
@@ -60,7 +61,7 @@ describe("the queue of a node's backups", () => {
       return { cancel: () => stop.abort(), fail: () => end.abort() };
     };
     const news = () => setImmediate().then(() => events.splice(0));
-    return { clock, add, news };
+    return { clock, queue, add, news };
   }
 
   it("passes the turn on from a backup that fails, past one that was cancelled", async () => {
@@ -79,6 +80,22 @@ describe("the queue of a node's backups", () => {
     await news();
     await clock.advance(2 * aloneMsMax);
     assert.deepEqual(await news(), ["b starts late"]);
+  });
+
+  it("repeats a backup that lacks space beside another, once that has ended", async () => {
+    const { queue, add, news } = aQueue();
+    const large = add("large", 9);
+    let runs = 0;
+    const small = queue.run(new AbortController().signal, async (awaitTurn) => {
+      await awaitTurn(sized(0).size);
+      runs += 1;
+      throw new ClusterError("RESOURCE_EXHAUSTED", "no space");
+    });
+    await news();
+    assert.equal(runs, 1);
+    large.fail();
+    await assert.rejects(small, /no space/);
+    assert.equal(runs, 2);
   });
 
   it("lets two backups survey at a time", async () => {
