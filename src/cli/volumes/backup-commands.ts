@@ -43,6 +43,10 @@ export function addBackupCommands(volume: Command, open: OpenSession): void {
     .option("--alone", "leave the other volumes that its task writes as they are")
     .option("--at <time|id>", atHelp)
     .option("--copy <id>", "with --into: take the data from this stale copy, not from a backup")
+    .option(
+      "--ignore-unreadable",
+      "choose among the readable backups, although a later one may exist",
+    )
     .option("--into <volume>", "restore into this volume instead, which may be a new one")
     .option(
       "--node <node>",

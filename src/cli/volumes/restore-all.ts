@@ -53,7 +53,7 @@ export async function restoreAllLost(
     users.push(...(await restoreTogether(session, batch, startedIds, options, attempt)));
   // A service may need several of the volumes, so it is awaited only after the last one.
   await waitForUsers(session, users, options);
-  if (problems.length > 0) throw new Error(problems.join("\n"));
+  if (problems.length > 0) throw new Error([...new Set(problems)].join("\n"));
 }
 
 // Starts all restores before it waits for any, so that the nodes work in parallel. The leader queues those of one node in

@@ -16,6 +16,7 @@ export interface RestoreOptions extends WaitFlags {
   readonly alone?: boolean;
   readonly at?: string;
   readonly copy?: string;
+  readonly ignoreUnreadable?: boolean;
   readonly into?: string;
   readonly node?: string;
   readonly yes?: boolean;
@@ -29,6 +30,7 @@ export interface Restore {
     readonly node: string | undefined;
     readonly alone: 1 | undefined;
     readonly allowMetadataLoss: 1 | undefined;
+    readonly partial: 1 | undefined;
     readonly volumes?: string;
   };
 }

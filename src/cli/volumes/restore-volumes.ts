@@ -43,7 +43,14 @@ export async function restoreVolumes(
   if (options.node === "") throw invalid("--node", "", "a node's hostname or ID");
   const node = options.node && (await nodeRefOf(session, options.node));
   const allowMetadataLoss = options.allowMetadataLoss ? 1 : undefined;
-  const query = { at, node, alone: options.alone ? 1 : undefined, allowMetadataLoss } as const;
+  const partial = options.ignoreUnreadable ? 1 : undefined;
+  const query = {
+    at,
+    node,
+    alone: options.alone ? 1 : undefined,
+    allowMetadataLoss,
+    partial,
+  } as const;
   if (name === undefined) return await restoreAllLost(session, query, options);
   const start = await (copy === undefined
     ? confirmBackup(session, { name, query }, options)

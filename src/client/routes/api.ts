@@ -349,7 +349,8 @@ type TimeSeriesQuery = Period &
   Strings<"name" | "stack" | "service" | "node" | "after"> &
   Record<"kind" | "measures", string | readonly string[]> & { points: number };
 type UseQuery = Strings<"node" | "copy"> & Flags<"empty" | "alone">;
-type Restore = Strings<"at" | "node" | "volumes"> & Flags<"alone" | "allowMetadataLoss">;
+type Restore = Strings<"at" | "node" | "volumes"> &
+  Flags<"alone" | "allowMetadataLoss" | "partial">;
 type ImageSource = Strings<
   "fromImage" | "tag" | "fromSrc" | "repo" | "message" | "platform" | "changes"
 >;

@@ -114,7 +114,8 @@ export class NodeRepository implements SwarmRepository {
     const access = repositoryAccess(this.#deps.manager().store.view());
     if (access === undefined) throw noRepositoryError();
     const listing = await this.#snapshotCache.list(this.#deps.restic, access, { signal });
-    const advice = 'to use a readable backup, give --at an ID that "skep volume backups" lists';
+    const advice =
+      'to use a readable backup, give --at an ID that "skep volume backups" lists, or restore with --ignore-unreadable';
     const snapshots = allowsPartial ? listing.readable : requireComplete(listing, advice);
     return backupsAmong(seriesOf(snapshots, volumeId), access);
   }

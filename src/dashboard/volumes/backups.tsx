@@ -1,8 +1,10 @@
 import { volumeSettingsIn } from "../../api/syntax/volume-labels.ts";
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import type { VolumeBackupJson } from "../../api/wire/volume-backup.ts";
+import { errorMessage } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
 import { backupProgressText } from "../../cli/volumes/volume-texts.ts";
+import { hasReason } from "../../client/routes/api-error.ts";
 import { api } from "../api/daemon.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
 import { LoadError } from "../components/load-error.tsx";
@@ -58,10 +60,25 @@ export function Backups(props: Props) {
   );
 }
 
+// An unreadable snapshot must not hide the backups that can be restored.
+async function listReadable(
+  name: string,
+): Promise<{ backups: VolumeBackupJson[]; warning?: string }> {
+  try {
+    return { backups: await api.backups.list(name) };
+  } catch (error) {
+    if (!hasReason(error, "incomplete-listing")) throw error;
+    return {
+      backups: await api.backups.list(name, { partial: true }),
+      warning: errorMessage(error),
+    };
+  }
+}
+
 // Each listing runs restic on the repository, so the list is read only when a backup has changed it.
 function BackupList({ name, onChange, revision }: Props & { readonly revision: string }) {
-  const loaded = useLoaded(api.backups.list, [name], revision);
-  const { rows, more } = useFirstRows((loaded.value ?? []).toReversed(), 15);
+  const loaded = useLoaded(listReadable, [name], revision);
+  const { rows, more } = useFirstRows((loaded.value?.backups ?? []).toReversed(), 15);
   const columns: Columns<VolumeBackupJson> = {
     Time: ({ Time }) => timeText(Time),
     Age: ({ Time }) => <Age time={Time} />,
@@ -73,6 +90,7 @@ function BackupList({ name, onChange, revision }: Props & { readonly revision: s
   return (
     <>
       <LoadError of={loaded} />
+      {loaded.value?.warning && <p class="notice busy">{loaded.value.warning}</p>}
       {rows.length > 0 && (
         <Table label="Backups" rows={rows} keyOf={({ ID }) => ID} columns={columns} />
       )}

@@ -200,7 +200,7 @@ async function findRequestedBackup(
   const backups = await backend.node.repository.volumeBackups(
     ref,
     request.signal,
-    choice.id !== undefined,
+    allowsPartialList(request, choice),
   );
   return withNoBackupReason(() => chooseBackup(ref, backups, choice));
 }
@@ -211,7 +211,7 @@ async function findRequestedBackupSet(
 ): Promise<[VolumeBackup, ...VolumeBackup[]]> {
   const [ref, choice] = [volumeNameParam(request), choiceOf(request.query)];
   const listBackups = (id: string) =>
-    backend.node.repository.volumeBackups(id, request.signal, choice.id !== undefined);
+    backend.node.repository.volumeBackups(id, request.signal, allowsPartialList(request, choice));
   const all = [...(await listBackups(ref))];
   // Older backup sets may include volumes of other stacks. Skip those that the caller may not read.
   const forbiddenIds = new Set<string>();
@@ -228,6 +228,11 @@ async function findRequestedBackupSet(
     companions: backup.companions.filter((id) => !forbiddenIds.has(id)),
   }));
   return withNoBackupReason(() => chooseBackupSet(ref, permitted, choice));
+}
+
+// An unreadable snapshot may be the latest backup, so the user must either name a backup or accept that.
+function allowsPartialList({ query }: RestRequest, { id }: BackupChoice): boolean {
+  return id !== undefined || queryFlag(query, "partial");
 }
 
 // Lets a client tell a missing backup from a missing node or repository.

@@ -101,6 +101,11 @@ describe("a backup whose completion marker restic cannot read", function () {
     const { stdout } = await attempt("volume backups -q shop_db");
     assert.deepEqual([stdout.includes(older.id), stdout.includes(latest.id)], [true, false]);
     assert.ok((await shop.restored(older.id)).equals(older.data));
+    const { stdout: said } = await attempt(
+      "volume restore shop_db --into=rescued --ignore-unreadable",
+    );
+    const last = stdout.trim().split("\n").at(-1);
+    assert.ok(said.includes(`restoring backup ${last}`), said);
   });
 
   it("is whole again when the file is", async () => {

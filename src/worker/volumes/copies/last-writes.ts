@@ -58,8 +58,8 @@ function keyOf({ id, state, sinceMs }: ScannedCopy): string {
   return `${id} ${state} ${sinceMs}`;
 }
 
-// A write sets both the mtime and the ctime of a file, so the earlier of the two counts. The mtime alone may lie in the
-// future, and the ctime alone also changes when a move or a restore creates the file. NaN if the scan fails.
+// Goes by the ctime, because programs such as tar and rsync give new files an old mtime. The top folder is the exception,
+// since setting the copy aside may change its ctime. NaN if the scan fails.
 async function lastWriteMs(folder: string): Promise<number> {
   let latestMs = 0;
   let partialLine = "";
@@ -69,7 +69,8 @@ async function lastWriteMs(folder: string): Promise<number> {
     for (const line of lines)
       latestMs = Math.max(latestMs, Math.min(...line.split(" ").map(secondsTextToMs)));
   };
-  const args = [`${folder}/.`, "-xdev", "-printf", "%T@ %C@\\n"];
+  const top = `${folder}/.`;
+  const args = [top, "-xdev", "-name", ".", "-printf", "%T@ %C@\\n", "-o", "-printf", "%C@\\n"];
   const result = await tryCommand("find", args, { onStdout, timeoutMs: scanTimeoutMs }).catch(
     () => undefined,
   );

@@ -22,9 +22,9 @@ describe("the last write to a copy", () => {
   });
   afterEach(() => rmSync(dataPath, { recursive: true, force: true }));
 
-  it("is not the time at which a move has created the files", async () => {
+  it("is the time at which a file with an old date has arrived", async () => {
     utimesSync(file(), 2_000.5, 2_000.5);
-    assert.equal(await scan(), 2_000_500);
+    assert.equal(await scan(), Number(statSync(file(), { bigint: true }).ctimeMs));
   });
 
   it("is not the date of a file from the future", async () => {
@@ -32,7 +32,7 @@ describe("the last write to a copy", () => {
     assert.equal(await scan(), Number(statSync(file(), { bigint: true }).ctimeMs));
   });
 
-  it("does not combine the date of one file with the ctime of another", async () => {
+  it("is not the ctime of the top folder", async () => {
     utimesSync(file(), 2 ** 31 - 1, 2 ** 31 - 1);
     const ctimeMs = (path: string) => Number(statSync(path, { bigint: true }).ctimeMs);
     await until("the folder has a later ctime", 10_000, () => {

@@ -11,7 +11,7 @@ import type { StoreView } from "../../../../store/store-view.ts";
 import { capabilityBlocker, placementBlocker, sourceBlocker, targetBlocker } from "./blockers.ts";
 import { cloneSourceBlocker } from "./clone-source.ts";
 import { evictableTasksOn, foreignTasksOn } from "./foreign-users.ts";
-import { mayHaveNewerWrites } from "./newer-writes.ts";
+import { isFailover, mayHaveNewerWrites } from "./newer-writes.ts";
 import { placementGroupOf } from "./placement-group.ts";
 import { type GroupPlan, isOwnersMove, mustMove, usersToPlace } from "./plan-move.ts";
 import { tasksAtHome } from "./volume-tasks.ts";
@@ -58,7 +58,9 @@ export function advanceTransfer(
     const hasWriter = tasks.some((task) => !isDown(view.get("node", task.nodeId)));
     const atMs = Math.max(agreedNowMs(view, nowMs), confirmedMs(view));
     return {
-      volumes: hasWriter ? volumes : volumes.map((volume) => withHomeSwitched(volume, node, atMs)),
+      volumes: hasWriter
+        ? volumes
+        : volumes.map((volume) => withHomeSwitched(view, volume, node, atMs)),
     };
   }
   if (waitsForJob(view, volumes)) return { volumes };
@@ -164,14 +166,16 @@ function isStageDone(volume: Volume, node: Node): boolean {
   return transfer?.kind !== "TRANSFER_MOVE" || report.stage === transfer.stage;
 }
 
-function withHomeSwitched(volume: Volume, node: Node, nowMs: number): Volume {
+function withHomeSwitched(view: StoreView, volume: Volume, node: Node, nowMs: number): Volume {
   const { transfer, home } = volume;
   if (transfer === null) return volume;
-  const { copyId, kind, backupAt, isFailover } = transfer;
+  const { copyId, kind, backupAt } = transfer;
   const at = toTimestamp(nowMs);
   // A move preserves the identity of the data. Every other kind of transfer replaces the data.
   const dataId = kind === "TRANSFER_MOVE" && home ? (home.dataId ?? home.copyId) : transfer.id;
-  const failover = isFailover && { failoverKind: kind, ...(backupAt && { backupAt }) };
+  // The old copy's node may have been found to be down only after the transfer began.
+  const wasUnusable = transfer.isFailover || (kind !== "TRANSFER_MOVE" && isFailover(view, volume));
+  const failover = wasUnusable && { failoverKind: kind, ...(backupAt && { backupAt }) };
   const details = { at, expires: kind === "TRANSFER_MOVE", ...failover };
   const old = home?.copyId ? [{ copyId: home.copyId, nodeId: home.nodeId, ...details }] : [];
   return {

@@ -21,6 +21,7 @@ import { volumeNamed } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { cloneReading } from "./clone-readers.ts";
 import { effectiveLabelsOf } from "./foreign-users.ts";
+import { mayHaveNewerWrites } from "./newer-writes.ts";
 import { withOwner } from "./owner.ts";
 import { tasksAtHome, tasksOf, usersOf } from "./volume-tasks.ts";
 
@@ -132,10 +133,12 @@ function withLastWrites(view: StoreView, volume: Volume): Volume {
 function withOldCopiesPruned(view: StoreView, volume: Volume): Volume {
   if (volume.replaced.length + volume.discardedCopyIds.length === 0) return volume;
   const reportedIds = new Set(copiesOf(view.all("node"), volume.name).map(({ copy }) => copy.id));
-  const known = volume.replaced.filter(
-    ({ copyId, nodeId }) =>
-      reportedIds.has(copyId) || inventoryOf(view.get("node", nodeId)) === undefined,
-  );
+  const known = volume.replaced.filter((copy) => {
+    const inventory = inventoryOf(view.get("node", copy.nodeId));
+    if (reportedIds.has(copy.copyId) || inventory === undefined) return true;
+    // A node that starts without its disk reports no copies, so only a removal ends the protection of newer writes.
+    return mayHaveNewerWrites(copy) && !inventory.removedCopyIds.includes(copy.copyId);
+  });
   const mayExpire = volume.transfer === null && usableHomeCopyOf(view, volume) !== undefined;
   const expired = known.filter(
     (copy) =>

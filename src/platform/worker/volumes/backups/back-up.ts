@@ -1,6 +1,6 @@
 import { statfs } from "node:fs/promises";
 import { anySignal } from "../../../../base/async/any-signal.ts";
-import { ClusterError, isClusterError } from "../../../../base/errors.ts";
+import { ClusterError } from "../../../../base/errors.ts";
 import type { Logger } from "../../../../base/log.ts";
 import type { Restic } from "../../../../base/restic/restic.ts";
 import type { SnapshotCache } from "../../../../base/restic/snapshot-cache.ts";
@@ -12,7 +12,7 @@ import { type BackupJob, forgetWaitMs } from "./backup-job.ts";
 import type { Baselines } from "./baselines.ts";
 import { expire } from "./expire.ts";
 import { spaceAdvice } from "./prepare-copies.ts";
-import { FullBackupNeeded } from "./scratch.ts";
+import { FullBackupNeeded, isLackOfSpace } from "./scratch.ts";
 
 export interface BackUpDeps extends AttemptDeps {
   readonly restic: Restic;
@@ -69,8 +69,7 @@ async function attemptWithinSpace(
     const context = { ...deps, job: { ...job, awaitTurn, signal }, root, reserveBytes, onSnapshot };
     return await attemptBackup(context, deps);
   } catch (cause) {
-    if (!isClusterError(cause, "RESOURCE_EXHAUSTED") || cause.message.endsWith(spaceAdvice))
-      throw cause;
+    if (!isLackOfSpace(cause) || cause.message.endsWith(spaceAdvice)) throw cause;
     const text = `the backup was stopped, because ${cause.message}: ${spaceAdvice}`;
     throw new ClusterError(cause.code, text, { cause });
   } finally {

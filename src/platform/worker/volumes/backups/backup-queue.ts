@@ -1,8 +1,8 @@
 import { untilAborted } from "../../../../base/async/deadline.ts";
 import type { Clock } from "../../../../base/clock.ts";
-import { isClusterError } from "../../../../base/errors.ts";
 import { aloneMsMax, nextToStart } from "./admission.ts";
 import type { BackupJob, BackupSize } from "./backup-job.ts";
+import { isLackOfSpace } from "./scratch.ts";
 
 /** How many backups may list their volumes at once, to learn their size. */
 const surveysMax = 2;
@@ -37,7 +37,7 @@ export class BackupQueue {
     try {
       return await this.#runOnce(first, backup);
     } catch (error) {
-      if (!first.hasOverlapped || !isClusterError(error, "RESOURCE_EXHAUSTED")) throw error;
+      if (!first.hasOverlapped || !isLackOfSpace(error)) throw error;
       return await this.#runOnce({ ...first, needsIdleNode: true }, backup);
     }
   }

@@ -1,7 +1,9 @@
 import { lstat } from "node:fs/promises";
 import { join } from "node:path";
 import { runCommand } from "../../../../base/command.ts";
+import { type ClusterError, isClusterError } from "../../../../base/errors.ts";
 import { readBootId } from "../../../../base/kernel/boot-id.ts";
+import { failedFor } from "../../../../base/restic/failure.ts";
 import { dataEntry } from "../../../../model/backups/backup-series.ts";
 import { ifPresent } from "../../../../worker/volumes/files.ts";
 import { runScript } from "../rsync/run-script.ts";
@@ -11,6 +13,11 @@ export const treeTimeoutMs = 3_600_000;
 
 /** Thrown when an incremental backup is not possible, so that it is retried as a full backup. */
 export class FullBackupNeeded extends Error {}
+
+/** Whether a backup has failed because of the volume's disk, rather than a full repository. */
+export function isLackOfSpace(error: unknown): error is ClusterError {
+  return isClusterError(error, "RESOURCE_EXHAUSTED") && !failedFor(error, "full");
+}
 
 /** The rsync destination and work folder within a scratch folder. */
 export function foldersIn(folder: string): { to: string; workFolder: string } {

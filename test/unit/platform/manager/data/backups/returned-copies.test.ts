@@ -4,6 +4,7 @@ import type { ExecCommand } from "../../../../../../src/gen/skep/ExecCommand.ts"
 import type { MountInput } from "../../../../../../src/gen/skep/Mount.ts";
 import { confirmedMs } from "../../../../../../src/model/agreed-time.ts";
 import { toTimestamp } from "../../../../../../src/model/time.ts";
+import { inventoryOf } from "../../../../../../src/model/volumes/copies.ts";
 import { volumeCommandFor } from "../../../../../../src/platform/manager/data/volumes/commands.ts";
 import {
   oldCopyRetentionMs,
@@ -76,6 +77,29 @@ describe("in a swarm with a repository", () => {
       assert.equal(all.copies.length, 2 * want.pruned);
     });
   }
+
+  it("a copy stays protected when its node starts once without its disk", async () => {
+    const { nodeId, copyId } = await replace({ isNodeDown: true });
+    const { copies } = must(inventoryOf(cluster.view.get("node", nodeId)), "the inventory");
+    for (const reported of [[], copies]) {
+      await cluster.changeInventory(nodeId, () => ({ copies: reported }));
+      await cluster.settle(1_000);
+    }
+    assert.equal((await prunedIds(false)).includes(copyId), false);
+  });
+
+  it("a copy is protected if its node is found to be down during the restore", async () => {
+    await cluster.deploy("db", withVolumes());
+    const { nodeId, copyId } = must(volume().home, "the home");
+    cluster.transfers = "stalled";
+    await restore("data", "n3");
+    await cluster.changeNode(nodeId, withState("DOWN"));
+    cluster.transfers = "done";
+    await cluster.changeNode("n3", withState("READY_NODE"));
+    await cluster.settle(20_000);
+    const record = volume().replaced.find((copy) => copy.copyId === copyId);
+    assert.equal(record?.failoverKind, "TRANSFER_RESTORE");
+  });
 
   it("a copy on a node of an older version is refused to readers", async () => {
     const { nodeId, copyId } = await replace({ isNodeDown: true });
