@@ -22,9 +22,7 @@ export async function waitForTransfer(
   let target: string | undefined;
   const observe = async () => {
     const found = await Promise.all(
-      Volumes.map((id) =>
-        session.client.clusterVolumes.inspectInTransfer(id, { transfer: TransferID }),
-      ),
+      Volumes.map((id) => session.client.clusterVolumes.inspect(id, { transfer: TransferID })),
     );
     const volumes = found.flat().filter(({ ID }) => Volumes.includes(ID));
     target ??= volumes.find(({ Transfer }) => Transfer?.ID === TransferID)?.Transfer?.Hostname;

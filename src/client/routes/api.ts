@@ -231,11 +231,7 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
   };
   readonly clusterVolumes = {
     list: this.at("/swarm/volumes").get<volume.ClusterVolumeJson[], Filtered>,
-    inspect: this.at("/swarm/volumes/{name}").get<volume.ClusterVolumeJson[]>,
-    inspectInTransfer: this.at("/swarm/volumes/{name}").get<
-      volume.ClusterVolumeJson[],
-      Strings<"transfer">
-    >,
+    inspect: this.at("/swarm/volumes/{name}").get<volume.ClusterVolumeJson[], Strings<"transfer">>,
     remove: this.at("/swarm/volumes/{name}").delete<volume.RemovedCopiesJson, Strings<"copy">>,
     prune: this.at("/swarm/volumes/prune").post<volume.RemovedCopiesJson, Flags<"all" | "dryRun">>,
     move: this.at("/swarm/volumes/{name}/move").post<volume.TransferStartedJson, Strings<"node">>,
