@@ -30,15 +30,15 @@ export async function restoreVolumes(
     throw invalid("--into", options.into, "the name of a volume, and no --all");
   }
   const copy = parseCopy(options.copy);
-  if (
-    copy !== undefined &&
-    (!options.into || options.at !== undefined || options.allowMetadataLoss)
-  )
+  const hasBackupFlag =
+    options.at !== undefined || options.allowMetadataLoss || options.ignoreUnreadable;
+  if (copy !== undefined && (!options.into || hasBackupFlag)) {
     throw invalid(
       "--copy",
       copy,
-      "given together with --into, and without --at or --allow-metadata-loss",
+      "given together with --into, and without --at, --allow-metadata-loss or --ignore-unreadable",
     );
+  }
   const at = options.at === undefined ? undefined : parseBackupChoice(options.at, session.now());
   if (options.node === "") throw invalid("--node", "", "a node's hostname or ID");
   const node = options.node && (await nodeRefOf(session, options.node));
