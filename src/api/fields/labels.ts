@@ -1,14 +1,6 @@
 /** The kinds of object that can carry a label. The labels of a mount count as volume labels. */
 export type LabelPlace =
-  | "service"
-  | "container"
-  | "volume"
-  | "network"
-  | "secret"
-  | "config"
-  | "node"
-  | "swarm"
-  | "image";
+  "service" | "container" | "volume" | "network" | "secret" | "config" | "node" | "swarm" | "image";
 
 type LabelRow = readonly [name: string, places: readonly LabelPlace[], meaning: string];
 

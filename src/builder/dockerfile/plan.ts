@@ -41,8 +41,7 @@ export interface PlanOptions {
 
 /** An image (`docker-image://`), or files that the caller can get. */
 export type NamedContext =
-  | { readonly kind: "image"; readonly name: string }
-  | { readonly kind: "files" };
+  { readonly kind: "image"; readonly name: string } | { readonly kind: "files" };
 
 export interface ResolvedImage {
   readonly id: string;

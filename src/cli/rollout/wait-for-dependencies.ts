@@ -14,9 +14,7 @@ import type { GracePeriods } from "./outcome.ts";
 
 /** The state of a `depends_on` condition. `failed` is the reason why it can no longer be fulfilled. */
 export type ConditionState =
-  | "fulfilled"
-  | "waiting"
-  | { readonly failed: string; readonly taskId?: string };
+  "fulfilled" | "waiting" | { readonly failed: string; readonly taskId?: string };
 
 /**
  * Waits until the dependencies of a service fulfil their conditions. `deployed` has the IDs of the services deployed so

@@ -37,8 +37,7 @@ export interface BuildRequest {
 
 /** An image, or a folder that the client offers under the context's name. */
 export type NamedContext =
-  | { readonly kind: "image"; readonly name: string }
-  | { readonly kind: "files" };
+  { readonly kind: "image"; readonly name: string } | { readonly kind: "files" };
 
 /** An image that a deploy has built. */
 export interface KeyedImage {

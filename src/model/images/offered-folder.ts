@@ -30,8 +30,7 @@ export interface OfferedEntry {
 
 /** A file's content. Its size may differ from the size in the listing. */
 export type OfferedContent =
-  | Buffer
-  | { readonly size: number; readonly parts: AsyncIterable<Buffer> };
+  Buffer | { readonly size: number; readonly parts: AsyncIterable<Buffer> };
 
 /** Limits for a listing, which is held in memory. */
 const entriesMax = 1_000_000;

@@ -54,14 +54,7 @@ export interface ProblemJournalEvent {
 }
 
 export type NodeChange =
-  | "joined"
-  | "removed"
-  | "down"
-  | "back"
-  | "shutting-down"
-  | "promoted"
-  | "demoted"
-  | "version";
+  "joined" | "removed" | "down" | "back" | "shutting-down" | "promoted" | "demoted" | "version";
 
 export type JournalEvent =
   | RequestEvent

@@ -2,15 +2,7 @@ import type { WatchMessage } from "../../gen/skep/WatchMessage.ts";
 import type { Entry, EntrySubject } from "./entry.ts";
 
 export type TargetKind =
-  | "service"
-  | "task"
-  | "node"
-  | "network"
-  | "secret"
-  | "config"
-  | "volume"
-  | "stack"
-  | "site";
+  "service" | "task" | "node" | "network" | "secret" | "config" | "volume" | "stack" | "site";
 
 /** The object of a request. */
 export interface Target {

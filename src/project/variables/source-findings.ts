@@ -59,11 +59,7 @@ export function deployerOf(
 
 /** Why the guard reports a change: the deploy lacks an input of the last one, or a personal source takes over. */
 export type Cause =
-  | "missing-shell"
-  | "other-env-files"
-  | "shell"
-  | "private-file"
-  | "recorded-file";
+  "missing-shell" | "other-env-files" | "shell" | "private-file" | "recorded-file";
 
 type ReportedChange = VariableChange & { readonly cause: Cause };
 

@@ -50,10 +50,7 @@ export interface SnapshotMetadata {
 
 /** CONF_UPDATE_NODE changes only the member's address. */
 export type ConfChangeType =
-  | "CONF_ADD_NODE"
-  | "CONF_REMOVE_NODE"
-  | "CONF_ADD_LEARNER"
-  | "CONF_UPDATE_NODE";
+  "CONF_ADD_NODE" | "CONF_REMOVE_NODE" | "CONF_ADD_LEARNER" | "CONF_UPDATE_NODE";
 
 export interface ConfChangeSingle {
   readonly type: ConfChangeType;
@@ -62,9 +59,7 @@ export interface ConfChangeSingle {
 
 /** AUTO uses a joint configuration only for several changes. EXPLICIT stays joint until an empty change follows. */
 export type ConfChangeTransition =
-  | "TRANSITION_AUTO"
-  | "TRANSITION_JOINT_IMPLICIT"
-  | "TRANSITION_JOINT_EXPLICIT";
+  "TRANSITION_AUTO" | "TRANSITION_JOINT_IMPLICIT" | "TRANSITION_JOINT_EXPLICIT";
 
 /** An empty list of changes leaves a joint configuration. */
 export interface ConfChange {
@@ -156,11 +151,7 @@ export type ProposeOutcome =
  * "invalid-change": the change does not fit the configuration, for example because no voter would be left.
  */
 export type DropReason =
-  | "not-leader"
-  | "transferring"
-  | "busy"
-  | "pending-change"
-  | "invalid-change";
+  "not-leader" | "transferring" | "busy" | "pending-change" | "invalid-change";
 
 export const noData: Uint8Array = new Uint8Array(0);
 

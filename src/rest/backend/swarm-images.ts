@@ -2,8 +2,7 @@ import type { DistributionData } from "./images.ts";
 
 /** Whether this node's copy of an image may be deleted ("free") or a service needs it. "unknown" without a leader. */
 export type ImageDeletionVerdict =
-  | { readonly kind: "free" | "unknown" }
-  | { readonly kind: "needed"; readonly service: string };
+  { readonly kind: "free" | "unknown" } | { readonly kind: "needed"; readonly service: string };
 
 /** An image that was created on a node of the swarm, rather than pulled. */
 export interface SwarmBuiltImage extends DistributionData {

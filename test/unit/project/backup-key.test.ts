@@ -63,7 +63,7 @@ describe("the compose key x-skep-backup", () => {
         const keys = Object.keys(labels).filter((key) => key.startsWith("skep.backup"));
         assert.equal(
           keys
-            .sort()
+            .sort((a, b) => a.localeCompare(b))
             .map((key) => `${key}=${labels[key]}`)
             .join(),
           want,

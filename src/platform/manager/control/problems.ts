@@ -13,10 +13,7 @@ import { nextSilences, requestedProblems, silencesOf } from "../health/problems/
 import type { PlatformControlDeps } from "./deps.ts";
 
 type Methods =
-  | "listProblems"
-  | "setSilence"
-  | "listFailures"
-  | `${"get" | "set" | "unset" | "test"}Webhook`;
+  "listProblems" | "setSilence" | "listFailures" | `${"get" | "set" | "unset" | "test"}Webhook`;
 
 /** Control methods for the cluster's problems, its webhook, and the failures of services. */
 export function problemMethods({

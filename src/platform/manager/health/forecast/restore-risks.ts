@@ -23,8 +23,7 @@ import {
 
 /** What a volume's restore policy would do if its host were lost now. `reason` completes "because". */
 export type RestoreForecast =
-  | { readonly hostname: string; readonly afterMs: number }
-  | { readonly reason: string };
+  { readonly hostname: string; readonly afterMs: number } | { readonly reason: string };
 
 /** By volume id, for the volumes that a policy covers. */
 export type RestoreForecasts = ReadonlyMap<string, RestoreForecast>;
