@@ -27,7 +27,7 @@ const introduction = `Most compose files work unchanged, and \`skep deploy --dry
 \`skep deploy\` accepts more keys than \`skep stack deploy\`, such as limits and profiles: see [the last section](#a-service-in-skep-deploy).
 
 The other sections list the keys that \`skep stack deploy\` accepts, in their long syntax. They mean what the Compose specification says, and
-its short syntax works too. [stacks.md](stacks.md#compose-files) has the differences, and describes variables.
+its short syntax works too. [stacks.md](stacks.md#compose-files) has the differences.
 
 \`[]\` stands for each item of a list, and \`NAME\` for a key of your choice. A warning or a refusal of a key applies to
 all keys below it. Unlisted keys that begin with \`x-\` are skipped, and any other unlisted key is an error. [fields.md](fields.md)

@@ -145,7 +145,7 @@ describe("the swarm's series for Prometheus", () => {
   });
 
   it("are all in the manual", () => {
-    const manual = readFileSync(join(projectRoot, "docs/reference/prometheus.md"), "utf8");
+    const manual = readFileSync(join(projectRoot, "docs/reference/metrics.md"), "utf8");
     for (const [name] of Object.values(families).flat())
       assert.ok(manual.includes(`\`${name}\``), name);
   });
