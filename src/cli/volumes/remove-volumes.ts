@@ -2,16 +2,20 @@ import { isTracked, type RemovedCopyJson } from "../../api/wire/cluster-volume.t
 import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { failedPrecondition } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
-import { hasStatus } from "../../client/routes/api-error.ts";
+import { hasReason, hasStatus } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
 import { shortId } from "../output/units.ts";
+import { retryFor } from "../retry-request.ts";
 import { forEachName, type Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { requiringVolumeSupport } from "./older-versions/unknown-routes.ts";
 
 /** How long a node-local volume command waits for the leader. */
 const lookupMsMax = 3_000;
+/** How long a removal waits for tasks to stop: `service rm` and `stack rm` return before they have. */
+const stoppingMsMax = 120_000;
+const stoppingPollMs = 250;
 
 /** Runs `volume rm --cluster`. */
 export async function removeClusterVolumes(
@@ -22,8 +26,13 @@ export async function removeClusterVolumes(
   const copy = parseCopy(options.copy);
   await forEachName(session, names, async (name) => {
     try {
+      const remove = () => session.client.clusterVolumes.remove(name, { copy });
       const { Copies } = await requiringVolumeSupport(
-        session.client.clusterVolumes.remove(name, { copy }),
+        retryFor(session, remove, {
+          when: (error) => hasReason(error, "task-stopping"),
+          timeoutMs: stoppingMsMax,
+          pauseMs: stoppingPollMs,
+        }),
       );
       return copy === undefined ? name : Copies.map(copyLine).join("\n");
     } catch (error) {

@@ -24,7 +24,8 @@ describe("a deploy that would give a service an empty volume", function () {
       {
         image: scriptImage.tag,
         command: ["sh", "-c", `touch /data/${name}; exec sleep 9999`],
-        stop_signal: "SIGKILL",
+        // A task that takes time to stop still has its volume when `service rm` returns.
+        stop_grace_period: "2s",
         volumes: ["data:/data"],
         deploy: {
           placement: { constraints: host ? [`node.hostname==${host}`] : [] },

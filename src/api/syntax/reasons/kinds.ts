@@ -78,6 +78,8 @@ export type ErrorReason =
   | "out-of-date"
   | "stack-changed"
   | "in-use"
+  /** Only a task that is stopping still has the volume, so the same request succeeds later. */
+  | "task-stopping"
   /** Some snapshots in the repository for backups cannot be read. */
   | "incomplete-listing"
   /** A service needs the volume, which has data. */

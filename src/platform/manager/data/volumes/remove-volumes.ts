@@ -1,7 +1,8 @@
 import { because } from "../../../../api/syntax/reasons/kinds.ts";
-import { ClusterError, failedPrecondition, invalidArgument } from "../../../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../../../base/errors.ts";
 import type { RemovedCopy } from "../../../../gen/skep/RemovedCopy.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
+import { shouldRun } from "../../../../manager/orchestrator/task-queries.ts";
 import { type CopyOnNode, hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
 import { usableHomeCopyOf } from "../../../../model/volumes/home-state.ts";
 import { currentUsersOf } from "../../../../model/volumes/tracking.ts";
@@ -25,29 +26,40 @@ export interface Removal {
   readonly copies: readonly RemovedCopy[];
 }
 
+/** Why a volume or a copy must stay. */
+interface Use {
+  readonly text: string;
+  /** Only tasks that were told to stop have it, so the use ends by itself. */
+  readonly isStopping?: boolean;
+}
+
 /** Removes all copies of a volume, or one of them. Throws NOT_FOUND, or FAILED_PRECONDITION if they are needed. */
 export function planRemoval(view: StoreView, ref: string, copyRef: string): Removal {
   const services = servicesByVolume(view);
   const { volume, copies } = copiesOfRef(view, ref, services);
   checkNoTransfer(view, volume);
-  const refuse = (reason: string): ClusterError =>
-    failedPrecondition(`volume ${ref} cannot be removed: ${reason}`);
+  const refuse = ({ text, isStopping }: Use): ClusterError =>
+    new ClusterError(
+      "FAILED_PRECONDITION",
+      `volume ${ref} cannot be removed: ${text}`,
+      isStopping ? because("task-stopping") : {},
+    );
   if (copyRef === "") {
-    const reason = volumeInUseReason(view, volume, copies, services);
-    if (reason !== "") throw refuse(reason);
+    const use = useOfVolume(view, volume, copies, services);
+    if (use !== undefined) throw refuse(use);
     checkNoCloneReads(view, idsOf(copies));
     return removalOf({ ...volume, home: null, hadHome: false, users: [] }, copies);
   }
   const located = chooseCopy(ref, copies, copyRef);
   if (isHome(volume, located))
-    throw refuse(`copy ${copyRef} is its valid one, so leave out --copy`);
+    throw refuse({ text: `copy ${copyRef} is its valid one, so leave out --copy` });
   const isLastUsableCopy =
     !usableHomeCopyOf(view, volume) &&
     copies.filter((other) => !isHome(volume, other)).length === 1;
-  const reason = isLastUsableCopy
-    ? volumeInUseReason(view, volume, [located], services)
-    : copyInUseReason(view, located);
-  if (reason !== "") throw refuse(reason);
+  const use = isLastUsableCopy
+    ? useOfVolume(view, volume, [located], services)
+    : useOfCopy(view, located);
+  if (use !== undefined) throw refuse(use);
   checkNoCloneReads(view, idsOf([located]));
   return removalOf(volume, [located]);
 }
@@ -67,7 +79,7 @@ export function planPrune(
   const removals = [...refs].flatMap((ref) => {
     const { volume, copies } = findCopies(view, ref, services);
     if (volume.transfer !== null || copies.length === 0) return [];
-    const isIdle = volumeInUseReason(view, volume, copies, services) === "";
+    const isIdle = useOfVolume(view, volume, copies, services) === undefined;
     const newerIds = volume.replaced.filter(mayHaveNewerWrites).map(({ copyId }) => copyId);
     const newer = copies.filter(({ copy }) => newerIds.includes(copy.id));
     skipped.push(...newer.map((located) => removedCopyOf(volume, located)));
@@ -122,28 +134,34 @@ function findCopies(view: StoreView, ref: string, services: ServicesByVolume) {
   return { volume, copies };
 }
 
-// Why the volume must stay; "" if nothing needs it.
-function volumeInUseReason(
+function useOfVolume(
   view: StoreView,
   volume: Volume,
   copies: readonly CopyOnNode[],
   services: ServicesByVolume,
-): string {
+): Use | undefined {
   const others = view.volumesNamed(volume.name).filter(({ id }) => id !== volume.id);
   const elsewhere = new Set(others.flatMap(currentUsersOf));
   const mounting = [...(services.get(volume.name) ?? [])].filter((name) => !elsewhere.has(name));
   const [service] = [...currentUsersOf(volume), ...mounting];
-  if (service !== undefined) return `service ${service} names it, so remove or change that first`;
-  return copies.map((located) => copyInUseReason(view, located)).find(Boolean) ?? "";
+  if (service !== undefined)
+    return { text: `service ${service} names it, so remove or change that first` };
+  const uses = copies.flatMap((located) => useOfCopy(view, located) ?? []);
+  return uses.find(({ isStopping }) => !isStopping) ?? uses[0];
 }
 
-function copyInUseReason(view: StoreView, { node, copy }: CopyOnNode): string {
-  if (copy.state !== "COPY_ACTIVE") return "";
+function useOfCopy(view: StoreView, { node, copy }: CopyOnNode): Use | undefined {
+  if (copy.state !== "COPY_ACTIVE") return undefined;
   const [container] = copy.containers;
-  if (container !== undefined) return `container ${container} on node ${hostnameOf(node)} has it`;
-  const [task] = isDown(node) ? [] : tasksMounting(view, node.id, copy.name);
-  if (task === undefined) return "";
-  return `a task of service ${task.serviceAnnotations?.name} still runs with it on node ${hostnameOf(node)}`;
+  if (container !== undefined)
+    return { text: `container ${container} on node ${hostnameOf(node)} has it` };
+  const tasks = isDown(node) ? [] : tasksMounting(view, node.id, copy.name);
+  const task = tasks.find(shouldRun) ?? tasks[0];
+  if (task === undefined) return undefined;
+  return {
+    text: `a task of service ${task.serviceAnnotations?.name} still runs with it on node ${hostnameOf(node)}`,
+    isStopping: !shouldRun(task),
+  };
 }
 
 function removalOf(volume: Volume, copies: readonly CopyOnNode[]): Removal {

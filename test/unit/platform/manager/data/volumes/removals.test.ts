@@ -1,3 +1,4 @@
+import { ClusterError } from "../../../../../../src/base/errors.ts";
 import {
   planPrune,
   planRemoval,
@@ -66,6 +67,28 @@ table(
     "waits for no task on a node that is down": [
       { task: [aTask({ spec })], node: [aHolder(1, [{}], down)] },
       deletes("copy1"),
+    ],
+  },
+);
+
+const stopping = aTask({ id: "stopping", spec, desiredState: "REMOVE" });
+
+table(
+  "the reason that tells a client to repeat a removal",
+  (given: State) => {
+    try {
+      return planRemoval(stateWithData(given), "data", "");
+    } catch (error) {
+      return error instanceof ClusterError ? error.details["reason"] : error;
+    }
+  },
+  {
+    "is given while the last task stops": [{ task: [stopping] }, "task-stopping"],
+    "is not given beside a task that stays": [{ task: [stopping, aTask({ spec })] }, undefined],
+    "is not given while a service names it": [{ ...named, task: [stopping] }, undefined],
+    "is not given while a container has another copy": [
+      { volume: [], task: [stopping], node: [aHolder(1), aHolder(2, [{ containers: ["c"] }])] },
+      undefined,
     ],
   },
 );
