@@ -4,10 +4,16 @@ import { ClusterError } from "../errors.ts";
 
 const sysSyncfs = koffi.load(null).func("int syncfs(int fd)");
 
+/** The system call. The tests' fake disk wraps it, as it wraps node:fs. */
+export const libc = {
+  syncfs: (fd: number, done: (error: unknown, result: number) => void): void =>
+    sysSyncfs.async(fd, done),
+};
+
 /** Writes all pending data of a file system to the disk, without blocking this thread. */
 export function syncFileSystem(fd: number): Promise<void> {
   return new Promise((resolve, reject) => {
-    sysSyncfs.async(fd, (error: unknown, result: number) => {
+    libc.syncfs(fd, (error, result) => {
       if (error || result !== 0)
         reject(new ClusterError("INTERNAL", "cannot sync the file system"));
       else resolve();

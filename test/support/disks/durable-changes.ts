@@ -1,0 +1,112 @@
+import assert from "node:assert/strict";
+import { inspect, isDeepStrictEqual } from "node:util";
+import { must } from "../../../src/base/assert.ts";
+import { FakeDisk } from "./fake-disk.ts";
+import { type DiskImage, imageKey } from "./page-cache.ts";
+
+/** A change of files that must survive a power cut once it has been acknowledged. */
+export interface DurableChange {
+  /** Writes the old state, which counts as synced. */
+  readonly given?: (folder: string) => unknown;
+  /** Resolving is its last acknowledgement. It calls `acknowledge` for each earlier one. */
+  readonly change: (folder: string, acknowledge: () => void) => Promise<unknown>;
+  /** Reads the state as a restarted program does. */
+  readonly read: (folder: string) => unknown;
+  /** What `read` returns before the change, and after each acknowledgement. */
+  readonly states: readonly [unknown, ...unknown[]];
+  /** What `read` may also return until the last acknowledgement. */
+  readonly between?: readonly unknown[];
+}
+
+interface Cut {
+  readonly image: DiskImage;
+  readonly acknowledged: number;
+  readonly description: string;
+}
+
+/** Makes a test of each row with `assertDurable`. */
+export function durableChanges(title: string, rows: Readonly<Record<string, DurableChange>>): void {
+  describe(`${title}, when the power or a write fails at any step`, () => {
+    for (const [name, row] of Object.entries(rows)) it(name, () => assertDurable(row));
+  });
+}
+
+/**
+ * Runs the change on a fake disk, and once more for each of its steps with that step failing. Whatever a power cut may
+ * leave at any time must read as the last acknowledged state or the next one.
+ */
+export async function assertDurable(row: DurableChange): Promise<void> {
+  const disk = new FakeDisk();
+  try {
+    await row.given?.(disk.root);
+    await disk.idle();
+    const start = must(disk.images().get("everything"), "the old state");
+    const cuts = new Map<string, Cut>();
+    const stepCount = await recordCuts(disk, row, { start, cuts, failing: undefined });
+    for (let failing = 0; failing < stepCount; failing += 1)
+      await recordCuts(disk, row, { start, cuts, failing });
+    const results = new Map<string, unknown>();
+    for (const cut of cuts.values()) {
+      const key = imageKey(cut.image);
+      if (!results.has(key)) results.set(key, await readAfter(disk, row, cut));
+      checkState(row, cut, results.get(key));
+    }
+  } finally {
+    disk.close();
+  }
+}
+
+/** Returns the number of steps. */
+async function recordCuts(
+  disk: FakeDisk,
+  { change, states }: DurableChange,
+  run: { start: DiskImage; cuts: Map<string, Cut>; failing: number | undefined },
+): Promise<number> {
+  const { start, cuts, failing } = run;
+  let acknowledged = 0;
+  const record = (): void => {
+    // Until its step fails, a run repeats the first one.
+    if (failing !== undefined && disk.steps.length <= failing) return;
+    const steps = disk.steps.map((step, index) => (index === failing ? `${step} (fails)` : step));
+    for (const [saved, image] of disk.images()) {
+      const key = `${acknowledged} ${imageKey(image)}`;
+      const description = `${acknowledged} acknowledged; saved without a sync: ${saved}; steps:\n  ${steps.join("\n  ")}`;
+      if (!cuts.has(key)) cuts.set(key, { image, acknowledged, description });
+    }
+  };
+  const acknowledge = (count: number): void => {
+    acknowledged = count;
+    record();
+  };
+  disk.cutPower(start);
+  disk.failsAt = (_, index) => index === failing;
+  disk.onStep = record;
+  record();
+  try {
+    await change(disk.root, () => acknowledge(acknowledged + 1));
+    acknowledge(states.length - 1);
+  } catch (error) {
+    if (failing === undefined) throw error;
+  }
+  await disk.idle();
+  disk.failsAt = () => false;
+  disk.onStep = () => {};
+  return disk.steps.length;
+}
+
+async function readAfter(disk: FakeDisk, { read }: DurableChange, cut: Cut): Promise<unknown> {
+  disk.cutPower(cut.image);
+  try {
+    return await disk.unobserved(async () => await read(disk.root));
+  } catch (error) {
+    assert.fail(`a power cut leaves an unreadable state (${error}); ${cut.description}`);
+  }
+}
+
+function checkState({ states, between = [] }: DurableChange, cut: Cut, found: unknown): void {
+  const next = states.slice(cut.acknowledged, cut.acknowledged + 2);
+  const allowed = cut.acknowledged < states.length - 1 ? [...next, ...between] : next;
+  if (allowed.some((state) => isDeepStrictEqual(state, found))) return;
+  const [got, want] = [found, allowed].map((value) => inspect(value, { depth: 5 }));
+  assert.fail(`a power cut leaves ${got}, which is not in ${want}; ${cut.description}`);
+}
