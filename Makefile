@@ -17,6 +17,11 @@ demo: machine deps-demo compile
 console-picture: machine deps-cluster deps-browser compile
 	@node dist/demo/demo.js --picture=docs/console.png
 
+## Builds the manual as a site with search, in docs/site/dist/html. `make docs SERVE=1` then serves it on this machine.
+docs: site-packages
+	@node docs/site/build.mjs
+	@$(if $(SERVE),node docs/site/serve.mjs)
+
 run_tests = node dist/test/support/runner/main.js
 
 ## Runs the fast tests, a seed of each simulator, and real daemons for the main abilities. It checks no types.
@@ -25,7 +30,7 @@ test: machine deps-test
 	@$(run_tests) test
 
 ## Runs all other tests. `make test-full PART=volumes` runs one part, such as a folder of test/integration.
-test-full: machine deps-test-full compile
+test-full: machine deps-test-full site-packages compile
 	@$(run_tests) $(or $(PART),test-full)
 
 ## Runs the compiler, `make test`, and a fixed list of files that covers every area and the previous release.
@@ -206,7 +211,7 @@ release: deps-release
 	@node scripts/make-release.mjs
 
 ## Installs what all tests need.
-deps: deps-test-full
+deps: deps-test-full site-packages
 
 host-deps: deps-host
 
@@ -215,6 +220,9 @@ compile: deps-npm
 
 deps-%: node
 	@scripts/install-deps $*
+
+site-packages: node
+	@scripts/install-packages docs/site
 
 # Reports a machine that cannot run a cluster before anything is installed.
 machine:

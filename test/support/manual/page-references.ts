@@ -32,6 +32,7 @@ export function brokenReferences(page: string, repository: Repository): string[]
 }
 
 const fence = /^ *```.*\n([\s\S]*?)^ *```/gm;
+const generatedPath = /^((.*\/)?dist|src\/gen|gen)(\/|$)/;
 const sourceFile = /\w\.(tsx?|mjs|cjs|proto|md)$/;
 
 function isLinkGood(link: string, page: string, { paths, pages }: Repository): boolean {
@@ -55,7 +56,7 @@ function anchorOf(heading: string): string {
 function isMissingPath(word: string, page: string, paths: readonly string[]): boolean {
   // A word in capitals stands for something else, as in `test/released/VERSION`.
   const named = word.replace(/\/[A-Z]+(\/.*)?$/, "").replace(/^dist\/(.*)\.js$/, "$1.ts");
-  if (!/^[\w.*][\w./*-]*$/.test(named) || /^(dist|src\/gen|gen)(\/|$)/.test(named)) return false;
+  if (!/^[\w.*][\w./*-]*$/.test(named) || generatedPath.test(named)) return false;
   const folder = posix.dirname(page);
   const isReadme = page.startsWith("src/");
   const [first = "", second] = named.split("/");
