@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { systemClock } from "../src/base/clock.ts";
 import { returnFreedMemory } from "../src/base/freed-memory.ts";
-import { limitMajorCollections, shortenMinorCollections } from "../src/base/heap.ts";
+import { adaptV8ToLoad, shortenMinorCollections } from "../src/base/heap.ts";
 import { silentLogger } from "../src/base/log.ts";
 import { systemRandom } from "../src/base/random.ts";
 import { RaftNode } from "../src/raft/node/raft-node.ts";
@@ -78,7 +78,7 @@ export async function runMember(
   snapshotEntries: number = defaultRaftNodeOptions.snapshotEntries(),
 ): Promise<RaftNode> {
   shortenMinorCollections(); // as the daemon does
-  limitMajorCollections();
+  adaptV8ToLoad();
   returnFreedMemory();
   const options = JSON.parse(process.argv[2] ?? "{}") as MemberOptions;
   const identity = fixedIdentity(

@@ -17,10 +17,10 @@ else import(pathToFileURL(modules).href);
 
 // Nearly all that loading allocates survives, so V8 would enlarge its young generation for work that never comes again.
 // The code cache is accepted only under the default flags, so the flag is set after it has been read.
+// From then on, src/base/heap.ts adjusts it.
 function runBundle() {
   const { setFlagsFromString } = require("node:v8");
   require("./run-bundle.cjs")(bundle, () => setFlagsFromString("--semi-space-growth-factor=1"));
-  setFlagsFromString("--semi-space-growth-factor=2");
 }
 
 function madeAtMs(path) {

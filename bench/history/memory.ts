@@ -2,7 +2,7 @@
 // adds the readings to it, and reads curves.
 import { getHeapSpaceStatistics } from "node:v8";
 import { returnFreedMemory } from "../../src/base/freed-memory.ts";
-import { limitMajorCollections, shortenMinorCollections } from "../../src/base/heap.ts";
+import { adaptV8ToLoad, shortenMinorCollections } from "../../src/base/heap.ts";
 import { silentLogger } from "../../src/base/log.ts";
 import { optimizeLater } from "../../src/base/optimizer.ts";
 import { systemRandom } from "../../src/base/random.ts";
@@ -15,7 +15,7 @@ import { randomReadings, subjects } from "./simulated-swarm.ts";
 
 // As in skepd.
 shortenMinorCollections();
-limitMajorCollections();
+adaptV8ToLoad();
 optimizeLater();
 returnFreedMemory();
 const [folder, start] = process.argv.slice(2);

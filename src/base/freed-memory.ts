@@ -2,6 +2,8 @@ import koffi from "koffi";
 
 /** M_MMAP_THRESHOLD of malloc.h. */
 const mmapThresholdParameter = -3;
+/** M_ARENA_MAX of malloc.h. */
+const arenaMaxParameter = -8;
 /** The initial value in glibc. It must be above 64 KiB, the size of Node's buffers for sockets and pipes. */
 const mmapThresholdBytes = 128 * 1024;
 
@@ -12,16 +14,15 @@ const grownBytesMin = 4 * 1024 * 1024;
 const trimmedHeapBytesMax = 128 * 1024 * 1024;
 
 /**
- * Makes malloc(3) return freed memory to the OS, in two ways. First, it pins the mmap threshold at 128 KiB: by default
+ * Makes malloc(3) return freed memory to the OS, in three ways. First, it pins the mmap threshold at 128 KiB: by default
  * glibc raises the threshold once a larger block is freed, and the retained blocks then make up a quarter of a large
- * manager's memory. Second, it periodically trims the fragmentation left by smaller blocks (about 40 MB after builds
- * and pulls).
+ * manager's memory. Second, it makes threads share the existing arenas, each of which retains freed blocks of its own.
+ * Third, it periodically trims the fragmentation left by smaller blocks (about 40 MB after builds and pulls).
  */
 export function returnFreedMemory(): void {
-  loadGlibcFunction("int mallopt(int param, int value)")?.(
-    mmapThresholdParameter,
-    mmapThresholdBytes,
-  );
+  const mallopt = loadGlibcFunction("int mallopt(int param, int value)");
+  mallopt?.(mmapThresholdParameter, mmapThresholdBytes);
+  if (process.env["MALLOC_ARENA_MAX"] === undefined) mallopt?.(arenaMaxParameter, 1);
   const trim = loadGlibcFunction("int malloc_trim(size_t pad)");
   // The lowest RSS since the last trim. It starts at 0, so that the first check counts as growth.
   let lowestRssBytes = 0;

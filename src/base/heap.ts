@@ -1,30 +1,10 @@
-import { setFlagsFromString } from "node:v8";
+import { getHeapStatistics, setFlagsFromString } from "node:v8";
+import { adjustableFlags, collectAtPercent, nextLoad, noLoad, v8FlagsFor } from "./heap-flags.ts";
 
-/** The percentage of the young generation at which it is collected. V8's default is 80. */
-const collectAtPercent = 25;
-/** Above this size, V8's memory reducer is disabled. */
-const smallHeapBytesMax = 64 * 1024 * 1024;
-/**
- * V8's default delay between a full collection and the memory reducer. No runtime flag turns the reducer off, so it is
- * disabled by setting the delay to `neverMs`.
- */
-const reducerDelayMs = 8_000;
-const neverMs = 2 ** 31 - 1;
-/**
- * The percentage by which a heap of medium size may grow between full collections. By default V8 allows 10 % at a low
- * allocation rate, which means a collection every eight seconds for a heap of 85 MB with 200 writes a second. For a
- * larger heap the default is good enough.
- */
-const growByPercent = 75;
-const mediumHeapBytesMax = 256 * 1024 * 1024;
-/**
- * A process with this many sockets and other handles is serving a large cluster. Young collections are then slow
- * regardless, so V8's default trigger saves CPU time, and the heap is big enough that limiting its growth pays off.
- */
-const largeClusterHandles = 500;
-const largeClusterTuning = { collectAtPercent: 80, growByPercent: 30 };
-/** How often the size of the heap is checked. */
-const checkIntervalMs = 5_000;
+/** How often the load is checked. */
+const checkIntervalMs = 1_000;
+/** Counting takes time in proportion to the number of handles, so it is done at every fifth check. */
+const checksPerHandleCount = 5;
 
 /**
  * Makes V8 collect the young generation when it is 25 % full (4 of 16 MB) instead of 80 %, which reduces the pauses to
@@ -32,40 +12,53 @@ const checkIntervalMs = 5_000;
  * data (docs/decisions/0032). Applies to the whole process.
  */
 export function shortenMinorCollections(): void {
-  setFlagsFromString(`--minor-gc-task-trigger=${collectAtPercent}`);
+  setFlagsFromString(`--minor-gc-task-trigger=${collectAtPercent.early}`);
   setFlagsFromString("--no-parallel-scavenge");
 }
 
-/**
- * Prevents full collections of a large heap that free little memory. Each takes a third of a second, in which writes
- * are slow, and V8's memory reducer would run one or two more within ten seconds. Applies to the whole process.
- */
-export function limitMajorCollections(): void {
+/** Keeps V8's flags suited to the size and the load of this process (`heap-flags.ts`). */
+export function adaptV8ToLoad(keepsUnusedCode = () => false): void {
+  const options = [...process.execArgv, ...(process.env["NODE_OPTIONS"] ?? "").split(/\s+/)];
+  const hasMaglev = Number.parseInt(process.versions.node, 10) >= 24;
+  const liveBytes = watchLiveBytes();
+  let [load, before, checks, handles] = [noLoad, readTimes(), 0, 0];
   let flags: readonly string[] = [];
-  setInterval(() => {
-    const desired = gcFlagsFor(
-      process.memoryUsage().heapUsed,
-      process.getActiveResourcesInfo().length,
-    );
-    for (const flag of desired) if (!flags.includes(flag)) setFlagsFromString(flag);
+  function check(): void {
+    const now = readTimes();
+    load = nextLoad(load, now.cpuMs - before.cpuMs, now.wallMs - before.wallMs);
+    before = now;
+    if (checks % checksPerHandleCount === 0) handles = process.getActiveResourcesInfo().length;
+    checks += 1;
+    const desired = v8FlagsFor({
+      liveBytes: liveBytes(),
+      handles,
+      isBusy: load.isBusy,
+      keepsUnusedCode: keepsUnusedCode(),
+    });
+    const changed = desired.filter((flag) => !flags.includes(flag));
+    if (changed.length === 0) return;
+    for (const flag of adjustableFlags(changed, options, hasMaglev)) setFlagsFromString(flag);
     flags = desired;
-  }, checkIntervalMs).unref();
+  }
+  check();
+  setInterval(check, checkIntervalMs).unref();
 }
 
-/** The flags of V8 for a process with a heap of this size, and with this many handles. */
-export function gcFlagsFor(heapBytes: number, handles: number): readonly string[] {
-  const exceedsSmallHeap = heapBytes > smallHeapBytesMax;
-  const isMediumHeap = exceedsSmallHeap && heapBytes < mediumHeapBytesMax;
-  const isLargeCluster = handles >= largeClusterHandles;
-  // A growth of 0 selects V8's default.
-  const normalTuning = { collectAtPercent, growByPercent: isMediumHeap ? growByPercent : 0 };
-  const percents = isLargeCluster ? largeClusterTuning : normalTuning;
-  return [
-    `--gc-memory-reducer-start-delay-ms=${exceedsSmallHeap ? neverMs : reducerDelayMs}`,
-    `--heap-growing-percent=${percents.growByPercent}`,
-    `--minor-gc-task-trigger=${percents.collectAtPercent}`,
-    // The temporary objects of a pass over thousands of tasks survive a young collection. V8 would then pretenure all
-    // later ones into the old generation, where they make up a fifth of an update's garbage.
-    `--${isLargeCluster ? "no-" : ""}allocation-site-pretenuring`,
-  ];
+/** Tracks the size of the heap after the last full collection. Only full collections run finalizers. */
+function watchLiveBytes(): () => number {
+  const watch = {
+    liveBytes: 0,
+    // A registry that is no longer referenced would be collected itself.
+    registry: new FinalizationRegistry<void>(() => {
+      watch.liveBytes = getHeapStatistics().used_heap_size;
+      watch.registry.register({});
+    }),
+  };
+  watch.registry.register({});
+  return () => watch.liveBytes;
+}
+
+function readTimes(): { cpuMs: number; wallMs: number } {
+  const { user, system } = process.cpuUsage();
+  return { cpuMs: (user + system) / 1000, wallMs: performance.now() };
 }

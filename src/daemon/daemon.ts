@@ -55,6 +55,7 @@ export interface Daemon {
   stop(): Promise<void>;
   /** For a machine that shuts down: stops all containers, then the daemon. */
   shutDown(): Promise<void>;
+  isInSwarm(): boolean;
 }
 
 /**
@@ -204,7 +205,7 @@ export async function startDaemon(
     log.info({}, "stopped");
   }
 
-  return { stop, shutDown };
+  return { stop, shutDown, isInSwarm: () => view.member !== undefined };
 }
 
 function createMetrics(

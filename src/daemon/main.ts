@@ -5,7 +5,7 @@ import { systemClock } from "../base/clock.ts";
 import { collectGarbage } from "../base/collect-garbage.ts";
 import { errorMessage, isClusterError } from "../base/errors.ts";
 import { returnFreedMemory } from "../base/freed-memory.ts";
-import { limitMajorCollections, shortenMinorCollections } from "../base/heap.ts";
+import { adaptV8ToLoad, shortenMinorCollections } from "../base/heap.ts";
 import { protectFromOomKiller } from "../base/kernel/oom-protection.ts";
 import { skipThreadCleanupOnExit } from "../base/kernel/skip-thread-cleanup.ts";
 import { optimizeLater } from "../base/optimizer.ts";
@@ -29,7 +29,8 @@ else if (process.argv[2] === debugArgument)
 else void main();
 
 async function main(): Promise<void> {
-  tuneRuntime();
+  let daemon: Daemon | undefined;
+  tuneRuntime(() => daemon?.isInSwarm() === true);
   const { config, warnings: optionWarnings } = configOrExit();
   // Checks whether the daemon's folders contain the files of another program.
   const folderCheck = checkForeignFolders(config);
@@ -56,7 +57,6 @@ async function main(): Promise<void> {
     );
   }
   skipThreadCleanupOnExit();
-  let daemon: Daemon | undefined;
   const starting = keepProcessAlive(startDaemon(config, log));
   // An unhandled rejection is a bug, but the node still needs its daemon.
   process.on("unhandledRejection", (error) => log.error({ err: error }, "unhandled rejection"));
@@ -85,10 +85,11 @@ async function main(): Promise<void> {
 }
 
 /** Tunes V8 and malloc for a long-running process that needs short pauses and little memory. */
-function tuneRuntime(): void {
+function tuneRuntime(isInSwarm: () => boolean): void {
   // V8's garbage collector.
   shortenMinorCollections();
-  limitMajorCollections();
+  // `swarm init` and `swarm join` run much code for the first time, and the code cache has compiled it for them.
+  adaptV8ToLoad(() => !isInSwarm());
   // V8's optimizing compiler skips functions that rarely run.
   optimizeLater();
   // glibc's malloc returns freed memory to the kernel.

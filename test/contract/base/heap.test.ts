@@ -45,3 +45,33 @@ describe("the young generation", () => {
     assert.ok(asEver > 0 && often >= 2 * asEver, `${asEver}, then ${often}`);
   });
 });
+
+/** Prints the size of the young generation in MB after allocations that survive, before and after the heap has grown. */
+const growingProgram = `
+import { getHeapSpaceStatistics } from "node:v8";
+import { setTimeout } from "node:timers/promises";
+import { adaptV8ToLoad } from ${JSON.stringify(heap)};
+adaptV8ToLoad();
+const kept = [];
+function youngMegabytes() {
+  for (let one = 0; one < 300_000; one += 1) kept[one] = { a: one, b: one, c: one, d: one };
+  return getHeapSpaceStatistics().find((space) => space.space_name === "new_space").space_size / 1e6;
+}
+const small = youngMegabytes();
+globalThis.ballast = Array.from({ length: 10 }, () => new Array(1_000_000).fill(0));
+gc();
+// The first wait is for the finalizer, and the second ends after the next check.
+await setTimeout(100);
+await setTimeout(1_100);
+process.stdout.write(JSON.stringify([small, youngMegabytes()]));
+`;
+
+describe("a process that adapts V8 to its load", () => {
+  it("lets its young generation grow only once its heap is large", () => {
+    const args = ["--expose-gc", "--input-type=module", "-e", growingProgram];
+    const { stdout, stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });
+    assert.equal(stderr, "");
+    const [small, large] = JSON.parse(stdout) as [number, number];
+    assert.ok(small < 9 && large > 16, `${small} MB, then ${large} MB`);
+  });
+});
