@@ -16,6 +16,7 @@ import type { ContainerUsage } from "../runtime/container/container-usage.ts";
 import { FolderLayout } from "../runtime/container-paths.ts";
 import type { Collector, CollectorDeps } from "./collector.ts";
 import { imagesOfContainers, unneededImages } from "./unneeded-images.ts";
+import { volumeItems } from "./volume-items.ts";
 
 export interface DiskReportDeps extends CollectorDeps {
   readonly collector: Collector;
@@ -151,7 +152,7 @@ async function measureVolumes({ node, state }: DiskReportDeps): Promise<Measured
   const active = all.filter(({ references }) => references > 0).length;
   return {
     use: { count: all.length, active, bytes: sum(sizes), reclaimableBytes: 0 },
-    items: [...sizes].map(([path, bytes]) => ({ kind: "volume", name: basename(path), bytes })),
+    items: volumeItems(sizes),
   };
 }
 
