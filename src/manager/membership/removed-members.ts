@@ -31,14 +31,18 @@ export function formerRaftIds(cluster: Cluster | undefined, nodeId: string): num
   return removed.map(({ raftId }) => raftId).filter((raftId) => raftId !== 0);
 }
 
+/** Whether the node was a manager when another one took the cluster over. It must leave before it can join again. */
+export function isLeftBehind(cluster: Cluster | undefined, nodeId: string): boolean {
+  return cluster?.removedRaftIds.some((entry) => entry.nodeId === nodeId && entry.dropped) === true;
+}
+
 /** The reason to reject a node although its certificate is valid; undefined when it may connect. */
 export function refusalOf(view: StoreView, { nodeId }: PeerIdentity): string | undefined {
   const cluster = view.cluster();
   if (isRemoved(cluster, nodeId)) {
     return `node ${nodeId} was removed from the cluster; run "skep swarm leave --force" on it, then it can join again`;
   }
-  const dropped = cluster?.removedRaftIds.some((entry) => entry.nodeId === nodeId && entry.dropped);
-  return dropped === true
+  return isLeftBehind(cluster, nodeId)
     ? `node ${nodeId} is no longer a manager of this cluster: it was left behind when a new cluster was forced, or restored from a backup, on another manager; run "skep swarm leave --force" on it, then it can join again`
     : undefined;
 }

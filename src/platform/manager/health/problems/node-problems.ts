@@ -1,6 +1,7 @@
 import { elapsedInWords } from "../../../../base/elapsed.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
+import { isLeftBehind } from "../../../../manager/membership/removed-members.ts";
 import { defaultSwarmPort } from "../../../../model/defaults.ts";
 import { diskFaultIn, isDiskShortage, shortagesOf } from "../../../../model/pressure.ts";
 import { isUpOn } from "../../../../model/unreachable.ts";
@@ -24,6 +25,10 @@ export function nodeProblems(view: StoreView, node: Node): Problem[] {
         ? `. To stop waiting for its jobs, run "skep node update --availability drain ${name}"`
         : "";
     const text = [`node ${name} is down`, node.status.message].filter(Boolean).join(": ");
+    if (isLeftBehind(view.cluster(), node.id)) {
+      const wayOut = `remove it with "skep node rm ${name}". To use its host again, run "skep swarm leave --force" there, and join it`;
+      return [problemOf(subject, "node-down", `${text}: ${wayOut}`)];
+    }
     const advice = node.status.hostAnswers
       ? `; its host still answers, ${describeTaskReachability(view, node)}: run "systemctl restart skepd" there, and check that it reaches the managers' port, usually ${defaultSwarmPort}/tcp${jobAdvice}`
       : "";

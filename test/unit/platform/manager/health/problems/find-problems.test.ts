@@ -301,6 +301,13 @@ describe("the problems of nodes and backups", () => {
       },
       /^node-down: node w2 is down; its host still answers/,
     ],
+    "a manager that a forced cluster has left behind, for which a restart does nothing": [
+      {
+        cluster: { removedRaftIds: [{ nodeId: "w2", dropped: true }] },
+        nodes: [node("w2", { status: { state: "DOWN", hostAnswers: true } })],
+      },
+      /^node-down: node w2 is down: remove it with "skep node rm w2".*"skep swarm leave --force"/,
+    ],
     "a host without its daemon that has lost a data path": [
       {
         nodes: [
