@@ -19,9 +19,9 @@ const waitMs = 180_000;
 const harmless = /^(skep|curl|ssh-keyscan|head|echo|perl|cd|rm web\/)/;
 /** These only look, so a reader repeats them until the swarm has got there. */
 const looking =
-  /^(skep (status|node ls|route ls|service (ls|ps .*))$|skep exec .* info persistence$|curl (?!.*--data))/;
+  /^(skep (status|node ls|route ls|stack ps \S+|service (ls|ps .*))$|skep exec .* info persistence$|curl (?!.*--data))/;
 /** A command that is shown with such a line must exit with 1. */
-const failing = /PROBLEM$|release \d+ .* failed:|rolled back/;
+const failing = /PROBLEM$|^[a-z-]+ +critical |bad address|release \d+ .* failed:|rolled back/;
 /** Problems of backups only name this command, which has their cause. */
 const explaining = "skep swarm repository show";
 
@@ -64,12 +64,21 @@ export class Reader {
     this.#names.set(shown, real);
   }
 
-  /** Types the commands of the next section, and waits for the messages that it shows. Resolves with all output. */
-  async follow(heading: string): Promise<string> {
+  /**
+   * Types the commands of the next section, and waits for the messages that it shows. Resolves with all output.
+   * `before` has the steps that the page describes in words, by the command that follows them.
+   */
+  async follow(
+    heading: string,
+    before: Readonly<Record<string, () => Promise<unknown>>> = {},
+  ): Promise<string> {
     assert.equal(this.unread[0], heading, "the next section with commands");
     const { commands, texts } = must(this.#unread.get(heading), heading);
     let printed = "";
-    for (const command of commands) printed += await this.#type(command);
+    for (const command of commands) {
+      await before[command.command]?.();
+      printed += await this.#type(command);
+    }
     for (const text of texts) {
       const shown = text.map((line) => this.#withNames(line));
       const isTold = () => this.#chat.some((one) => missingLines(shown, one).length === 0);
