@@ -9,7 +9,12 @@ import { saveHeartbeatError } from "../health/alerts/heartbeat.ts";
 import { callHeartbeat, postMessage } from "../health/alerts/post-message.ts";
 import { nextWebhook, noWebhook, withoutSecret } from "../health/alerts/webhook-setting.ts";
 import { listProblems } from "../health/problems/find-problems.ts";
-import { nextSilences, requestedProblems, silencesOf } from "../health/problems/silences.ts";
+import {
+  coveredProblems,
+  nextSilences,
+  requestedProblems,
+  silencesOf,
+} from "../health/problems/silences.ts";
 import type { PlatformControlDeps } from "./deps.ts";
 
 type Methods =
@@ -48,9 +53,7 @@ export function problemMethods({
     },
     async setSilence(request) {
       await readBarrier();
-      const listRequested = async () =>
-        requestedProblems(request, await listProblems(store.view(), clock));
-      const requested = await listRequested();
+      const requested = requestedProblems(request, await listProblems(store.view(), clock));
       await store.update((tx) => {
         const list = nextSilences(silencesOf(tx, clock.now()), request, clock.now(), requested);
         tx.update("cluster", {
@@ -59,7 +62,8 @@ export function problemMethods({
         });
       });
       const silences = { list: silencesOf(store.view(), clock.now()) };
-      return { problems: await listRequested(), silences };
+      const problems = await listProblems(store.view(), clock);
+      return { problems: coveredProblems(store.view(), request, problems), silences };
     },
     async listFailures({ ref }) {
       await readBarrier();

@@ -15,8 +15,9 @@ import type { Cause } from "../../service-health/fault.ts";
 import { runningTasks } from "../../traffic/route-responses.ts";
 import { groupsByRoot } from "./conditions.ts";
 import { dependenciesAmong } from "./dependencies.ts";
-import { votersOf } from "./node-problems.ts";
+import { missingManagersOf } from "./node-problems.ts";
 import { nodeSubject, problemId, serviceSubject, swarmSubject, tasksTopic } from "./problem.ts";
+import { unexpectedAbsences } from "./silences.ts";
 import { stoppedDependencyProblem } from "./stopped-services.ts";
 import { unreachableTopic } from "./unreachable-volumes.ts";
 
@@ -76,10 +77,7 @@ function candidatesFor(context: CauseContext, problem: Problem): Candidates {
   const { view, problemsById } = context;
   const { id, kind, object, objectId } = problem;
   if (kind === "disk-use" || kind === "disk-filling") return diskCauses(context, objectId);
-  if (kind === "quorum")
-    return votersOf(view)
-      .filter(({ managerStatus }) => managerStatus?.reachability === "UNREACHABLE")
-      .map((node) => nodeFault(context, node.id));
+  if (kind === "quorum") return quorumCauses(context);
   const homeNodeId = view.get("volume", objectId)?.home?.nodeId;
   if (id === problemId(problem, unreachableTopic)) return [nodeFault(context, homeNodeId)];
   const isVolumeOrSwarmBackup = id === problemId(problem, "backup") && object !== "service";
@@ -94,6 +92,13 @@ function candidatesFor(context: CauseContext, problem: Problem): Candidates {
   if (id === problemId(problem, tasksTopic)) return serviceFaultCauses(context, service);
   if (!symptomKinds.includes(kind)) return [];
   return [tasksProblem(context, service), ...failingRequestCauses(context, service)];
+}
+
+// An alert about the quorum must not blame a silenced manager for the absence of another.
+function quorumCauses(context: CauseContext): Candidates {
+  const unexpected = unexpectedAbsences(context.view, context.nowMs);
+  const managers = unexpected.length > 0 ? unexpected : missingManagersOf(context.view);
+  return managers.map((node) => nodeFault(context, node.id));
 }
 
 function diskCauses({ view, problemsById }: CauseContext, nodeId: string): Candidates {

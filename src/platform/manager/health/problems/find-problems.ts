@@ -20,17 +20,13 @@ import { expiryProblems } from "./expiries.ts";
 import { idleScheduleProblems } from "./idle-schedules.ts";
 import { imageProblems } from "./image-problems.ts";
 import { killProblems } from "./kill-problems.ts";
-import {
-  clockProblems,
-  nodeProblems,
-  quorumProblems,
-  swarmClockProblems,
-} from "./node-problems.ts";
+import { clockProblems, nodeProblems, swarmClockProblems } from "./node-problems.ts";
 import { outdatedVolumeProblems } from "./outdated-volumes.ts";
 import { pathProblems } from "./path-problems.ts";
 import { pressureProblems } from "./pressure-problems.ts";
 import { problemOf, swarmSubject } from "./problem.ts";
 import { withProblemTimes } from "./problem-times.ts";
+import { quorumProblems } from "./quorum-problems.ts";
 import { releaseProblems } from "./release-problems.ts";
 import { replacedCopyProblems } from "./returned-copies.ts";
 import { serviceProblems } from "./service-problems.ts";
@@ -53,7 +49,7 @@ const sliceMs = 4;
 export function* findProblems(view: StoreView, nowMs: number): Generator<readonly Problem[]> {
   // Dates are compared with the time that most nodes agree on, in case the cluster clock is wrong.
   const agreedMs = agreedNowMs(view, nowMs);
-  yield quorumProblems(view);
+  yield quorumProblems(view, nowMs);
   yield electionProblems(view, nowMs);
   for (const node of [...view.all("node")]) yield nodeProblems(view, node);
   yield [...view.all("node")].flatMap((node) => pressureProblems(view, node));

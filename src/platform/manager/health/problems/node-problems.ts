@@ -80,16 +80,6 @@ export function swarmClockProblems(view: StoreView): Problem[] {
   return [problemOf(swarmSubject, "swarm-clock", text)];
 }
 
-/** Reports unreachable managers. Having only one or two managers is the user's choice, and is not reported. */
-export function quorumProblems(view: StoreView): Problem[] {
-  const voters = votersOf(view);
-  const missing = voters.filter((node) => node.managerStatus?.reachability === "UNREACHABLE");
-  if (missing.length === 0) return [];
-  const counts = `${voters.length - missing.length} of ${voters.length} managers are reachable`;
-  const text = `the quorum is at risk: ${counts}, and the swarm needs ${majorityOf(voters)}; missing: ${namesOf(missing)}`;
-  return [problemOf(swarmSubject, "quorum", text)];
-}
-
 /**
  * The only problem that a manager without a leader reports, because the rest of its state may be stale. `self` is that
  * manager, at its advertised address.
@@ -117,11 +107,16 @@ export function votersOf(view: StoreView): Node[] {
   );
 }
 
+/** The voters that the leader cannot reach. */
+export function missingManagersOf(view: StoreView): Node[] {
+  return votersOf(view).filter((node) => node.managerStatus?.reachability === "UNREACHABLE");
+}
+
 export function majorityOf(voters: readonly Node[]): number {
   return Math.floor(voters.length / 2) + 1;
 }
 
-function namesOf(nodes: readonly Node[]): string {
+export function namesOf(nodes: readonly Node[]): string {
   return nodes
     .map(hostnameOf)
     .sort((a, b) => a.localeCompare(b))

@@ -5,7 +5,7 @@ import type { ProblemTime } from "../../../../gen/skep/ProblemTime.ts";
 import type { Store } from "../../../../store/store.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { conditionKeys, levelKeys, retentionMs } from "./conditions.ts";
-import { isSilencedBy, silencesOf } from "./silences.ts";
+import { silenceEndMs, silencesOf } from "./silences.ts";
 
 /** A problem that reappears within this time keeps its start time, since a new leader may not see it at first. */
 const gapMsMax = 60_000;
@@ -67,13 +67,11 @@ export function withProblemTimes(
   const silences = silencesOf(view, nowMs);
   const byId = new Map(problems.map((problem) => [problem.id, problem]));
   return problems.map((problem) => {
-    const ends = silences
-      .filter((silence) => isSilencedBy(silence, problem, byId))
-      .map(({ untilMs }) => untilMs);
+    const silencedUntilMs = silenceEndMs(view, silences, problem, byId);
     return {
       sinceMs: starts.get(problem.id) ?? nowMs,
       ...problem,
-      ...(ends.length > 0 && { silencedUntilMs: Math.max(...ends) }),
+      ...(silencedUntilMs > 0 && { silencedUntilMs }),
     };
   });
 }

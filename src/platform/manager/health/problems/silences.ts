@@ -1,11 +1,13 @@
 import { ClusterError, invalidArgument } from "../../../../base/errors.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { SetSilenceRequest } from "../../../../gen/skep/SetSilenceRequest.ts";
 import type { Silence } from "../../../../gen/skep/Silence.ts";
 import { durationMs } from "../../../../model/time.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { levelOf, levels } from "./levels.ts";
-import { problemKinds } from "./problem.ts";
+import { missingManagersOf } from "./node-problems.ts";
+import { nodeSubject, problemKinds, problemOf } from "./problem.ts";
 
 const silencesMax = 100;
 const durationMsMax = 30 * 86_400_000;
@@ -22,8 +24,40 @@ export function covers({ kind, name }: Pick<Silence, "kind" | "name">, problem: 
   return matchesKind && matchesName;
 }
 
+/** When the problem's alert is no longer suppressed, or 0 if it is not silenced. */
+export function silenceEndMs(
+  view: StoreView,
+  silences: readonly Silence[],
+  problem: Problem,
+  problemsById: ReadonlyMap<string, Problem>,
+): number {
+  if (problem.kind !== "quorum")
+    return lastEndMs(silences.filter((silence) => isSilencedBy(silence, problem, problemsById)));
+  // The quorum's cause is no guide: it names only one missing manager, and none that is drained.
+  const ends = missingManagersOf(view).map((node) => absenceEndMs(silences, node));
+  const ownEndMs = lastEndMs(silences.filter((silence) => covers(silence, problem)));
+  return Math.max(ownEndMs, ends.length > 0 ? Math.min(...ends) : 0);
+}
+
+/** The missing managers that no silence covers. */
+export function unexpectedAbsences(view: StoreView, nowMs: number): Node[] {
+  const silences = silencesOf(view, nowMs);
+  return missingManagersOf(view).filter((node) => absenceEndMs(silences, node) === 0);
+}
+
+/** The problems that a new silence covers by itself. */
+export function coveredProblems(
+  view: StoreView,
+  { kind, name }: SetSilenceRequest,
+  problems: readonly Problem[],
+): Problem[] {
+  const byId = new Map(problems.map((problem) => [problem.id, problem]));
+  const silence = { kind, name, levelMax: levels.outage, untilMs: Infinity };
+  return problems.filter((problem) => silenceEndMs(view, [silence], problem, byId) > 0);
+}
+
 /** A silence applies to matching problems and their consequences, up to its maximum severity level. */
-export function isSilencedBy(
+function isSilencedBy(
   silence: Omit<Silence, "untilMs">,
   problem: Problem,
   problemsById: ReadonlyMap<string, Problem>,
@@ -38,7 +72,7 @@ export function isSilencedBy(
   );
 }
 
-/** The problems that a silence request matches, and their consequences. */
+/** The problems that a silence request matches, and their consequences. They set the level of the silence. */
 export function requestedProblems(
   { kind, name }: SetSilenceRequest,
   problems: readonly Problem[],
@@ -78,6 +112,17 @@ export function nextSilences(
     throw invalid(`the swarm has ${silencesMax} already: end one with "skep swarm unsilence"`);
   const levelMax = evenIfWorse ? levels.outage : Math.max(0, ...requested.map(levelOf));
   return [...others, { kind, name, untilMs: nowMs + ms, ...(levelMax > 0 && { levelMax }) }];
+}
+
+function absenceEndMs(silences: readonly Silence[], manager: Node): number {
+  const absences = (["node-down", "quorum"] as const).map((kind) =>
+    problemOf(nodeSubject(manager), kind, ""),
+  );
+  return lastEndMs(silences.filter((silence) => absences.some((it) => covers(silence, it))));
+}
+
+function lastEndMs(silences: readonly Silence[]): number {
+  return Math.max(0, ...silences.map(({ untilMs }) => untilMs));
 }
 
 function invalid(problem: string): ClusterError {
