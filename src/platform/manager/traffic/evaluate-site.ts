@@ -19,12 +19,16 @@ const clientsSeconds = 300;
 /** The number of failed requests that confirms an outage when probes are inconclusive. */
 const unprobedWeightMin = 20;
 
-/** Decides whether a site is down, and whether it is suspect, in which case its tasks get HTTP probes to find out. */
+/**
+ * Decides whether a site is down, and whether it is suspect, in which case its tasks get HTTP probes to find out.
+ * `lastStopMs` is the last time at which a task that was told to stop may have had requests.
+ */
 export function evaluateSite(
   service: Service,
   running: readonly Task[],
   traffic: TaskTraffic,
   nowMs: number,
+  lastStopMs = Number.NEGATIVE_INFINITY,
 ): { readonly isDown: boolean; readonly isSuspect: boolean } {
   const { outage } = service;
   // A streak is the service's current run of failed requests.
@@ -38,7 +42,7 @@ export function evaluateSite(
   const looksDown =
     isOutageStreak(Boolean(outage), streak, nowSecond, traffic.listenedMs()) &&
     running.some((task) => (runningAtMs(task) ?? 0) <= failuresSeenAtMs);
-  const isDown = looksDown && isConfirmed(service, running, traffic, nowMs);
+  const isDown = looksDown && isConfirmed(service, running, traffic, nowMs, lastStopMs);
   // Also probe when one task fails almost everything. An update needs that early, to tell an outlier client from a bad
   // version.
   const failsAll = ({ id }: Task): boolean => {
@@ -59,6 +63,7 @@ function isConfirmed(
   running: readonly Task[],
   traffic: TaskTraffic,
   nowMs: number,
+  lastStopMs: number,
 ): boolean {
   const hadTimeToProbe =
     doubtedAt &&
@@ -86,5 +91,8 @@ function isConfirmed(
     ),
   );
   if (probes.length > 0 && isReached) return false;
-  return Boolean(outage) || streak.weight >= unprobedWeightMin;
+  // Requests that hang in a task fail when it stops, which may be long after its replacement has started.
+  const lastFailureMs = nowMs - 1_000 * (traffic.nowSecond() - streak.lastAt);
+  const outlastsStop = lastFailureMs > lastStopMs + 1_000 * settleSeconds;
+  return Boolean(outage) || (outlastsStop && streak.weight >= unprobedWeightMin);
 }

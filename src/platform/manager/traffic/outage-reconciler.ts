@@ -1,4 +1,11 @@
 import type { Service } from "../../../gen/skep/Service.ts";
+import { nodesOf } from "../../../manager/orchestrator/node-list.ts";
+import {
+  hasEnded,
+  isOnDownNode,
+  observedAtMs,
+  shouldRun,
+} from "../../../manager/orchestrator/task-queries.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
 import { maintenanceOf } from "../../../model/routes/maintenance.ts";
 import { isRouted, routesOf } from "../../../model/routes/service-routes.ts";
@@ -27,7 +34,13 @@ export function outageReconciler(traffic: TaskTraffic): Reconciler {
       // The fields with an underscore are protobuf's presence markers, which must be dropped with their fields.
       const { outage, _outage, doubtedAt, _doubtedAt, ...rest } = service;
       const running = isPubliclyServed(view, service) ? runningTasks(view, service) : [];
-      const { isDown, isSuspect } = evaluateSite(service, running, traffic, nowMs);
+      const { isDown, isSuspect } = evaluateSite(
+        service,
+        running,
+        traffic,
+        nowMs,
+        lastStopMs(view, service, nowMs),
+      );
       const wakeAtMs = nowMs + pollIntervalMs;
       if (isDown === Boolean(outage) && isSuspect === Boolean(doubtedAt))
         return { changes: [], wakeAtMs };
@@ -39,6 +52,15 @@ export function outageReconciler(traffic: TaskTraffic): Reconciler {
       return { changes: [(tx) => tx.update("service", next)], wakeAtMs };
     },
   };
+}
+
+function lastStopMs(view: StoreView, { id }: Service, nowMs: number): number {
+  const nodes = nodesOf(view);
+  return view
+    .tasksOfService(id)
+    .filter((task) => !shouldRun(task) && task.nodeId !== "" && !isOnDownNode(task, nodes))
+    .map((task) => (hasEnded(task) ? observedAtMs(task) : nowMs))
+    .reduce((a, b) => Math.max(a, b), Number.NEGATIVE_INFINITY);
 }
 
 function isWatched({ spec, outage, doubtedAt }: Service): boolean {

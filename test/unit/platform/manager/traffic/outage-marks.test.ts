@@ -1,10 +1,13 @@
 import type { ServiceInput } from "../../../../../src/gen/skep/Service.ts";
+import type { TaskInput } from "../../../../../src/gen/skep/Task.ts";
 import { outageReconciler } from "../../../../../src/platform/manager/traffic/outage-reconciler.ts";
 import type { TaskTraffic } from "../../../../../src/platform/manager/traffic/task-traffic.ts";
 import { aCluster, aTask } from "../../../../support/fakes/builders.ts";
 import {
+  aHost,
   aNamedService,
   aRoutedService,
+  down,
   type State,
   stateWith,
 } from "../../../../support/fakes/states.ts";
@@ -57,5 +60,51 @@ table(
       having({ wakeAtMs: undefined }),
     ],
     "is not watched after its removal": [{ service: [] }, having({ wakeAtMs: undefined })],
+  },
+);
+
+const failedJustNow = partOf<TaskTraffic>({
+  streakOf: () => partOf({ weight: 30, firstAt: 0, lastAt: 100 }),
+  nowSecond: () => 100,
+  listenedMs: () => 100_000,
+  secondsOf: () => [],
+  waitsOf: () => [],
+  probesOf: () => [],
+  visitorsOf: () => partOf({ failed: [] }),
+});
+
+table(
+  "whether failed requests that reached no running task are an outage",
+  (undone: TaskInput) => {
+    const tx = stateWith({
+      ...site({ doubtedAt: since }),
+      node: [aHost(1), aHost(2, {}, down)],
+      task: [
+        aTask({ serviceId: "web", status: { state: "RUNNING", runningAt: since } }),
+        aTask({
+          id: "undone",
+          serviceId: "web",
+          nodeId: "node1",
+          desiredState: "SHUTDOWN",
+          ...undone,
+        }),
+      ],
+    });
+    const context = { nowMs: 100_000, newId: () => "" };
+    for (const change of outageReconciler(failedJustNow).reconcile(tx, "web", context).changes)
+      change(tx);
+    return Boolean(tx.get("service", "web")?.outage);
+  },
+  {
+    "not while another task is stopping": [{}, false],
+    "not if it has just stopped": [
+      { status: { state: "SHUTDOWN", timestamp: { seconds: 95 } } },
+      false,
+    ],
+    "yes if it stopped earlier": [
+      { status: { state: "SHUTDOWN", timestamp: { seconds: 80 } } },
+      true,
+    ],
+    "yes if its node is down": [{ nodeId: "node2" }, true],
   },
 );

@@ -9,7 +9,12 @@ import { aService, aTask } from "../../../../support/fakes/builders.ts";
 import { having, table } from "../../../../support/tables.ts";
 import { answered, answersOf, type Heard, probed } from "./answers.ts";
 
-type Given = Heard & { service?: ServiceInput; streak?: Partial<Streak> | null; upAt?: number };
+type Given = Heard & {
+  service?: ServiceInput;
+  streak?: Partial<Streak> | null;
+  upAt?: number;
+  stopAt?: number;
+};
 
 const failing = { weight: 20, answered: 0, unansweredAt: 0, firstAt: 0, lastAt: 1000 };
 const outage = { outage: { seconds: 900 } };
@@ -26,7 +31,7 @@ const clients = (length: number, at = 1000) => ({
 
 table(
   "a site with errors",
-  ({ service, streak, upAt = 1, ...task1 }: Given) =>
+  ({ service, streak, upAt = 1, stopAt = 0, ...task1 }: Given) =>
     evaluateSite(
       aService({ doubtedAt: { seconds: 990 }, ...service }),
       [aTask({ status: { state: "RUNNING", runningAt: { seconds: upAt } } })],
@@ -35,6 +40,7 @@ table(
         streakOf: () => (streak === null ? undefined : { ...failing, ...streak }),
       },
       1e6,
+      1_000 * stopAt,
     ),
   {
     "is down after 20 failures if there is no GET": [answered(1, 1), down],
@@ -47,6 +53,13 @@ table(
     "is down for six": [clients(6), down],
     "is not down for six of long ago": [clients(6, 699), suspect],
     "is down if requests no longer reach its tasks": [{ ...reached, ...answered(1, 0, 990) }, down],
+    "is not down for requests that failed when an undone task stopped": [
+      { ...probed(200), stopAt: 995 },
+      suspect,
+    ],
+    "is down if requests fail long after that": [{ ...probed(200), stopAt: 985 }, down],
+    "is down right after that if the GET fails": [{ ...probed(500), stopAt: 995 }, down],
+    "stays down when another task stops": [{ service: outage, stopAt: 995 }, down],
     "stays down under a new leader": [{ streak: null, service: outage }, down],
     "is up once that leader's GET works": [{ streak: null, service: outage, ...probed(200) }, well],
     "is suspect if a task fails its two requests": [{ streak: null, ...answered(2, 2) }, suspect],

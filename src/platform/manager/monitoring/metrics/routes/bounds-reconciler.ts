@@ -6,10 +6,11 @@ import type { SlowRoute } from "../../../../../gen/skep/SlowRoute.ts";
 import { isRouted, routesOf } from "../../../../../model/routes/service-routes.ts";
 import type { Reconciler } from "../../../../../store/reconcile-loop.ts";
 import { defaultErrorsPercent } from "./failing.ts";
+import { replacedPeriods } from "./replacements.ts";
 import type { RouteRecords } from "./route-records.ts";
 import { stepMs } from "./slowness.ts";
 
-export type RouteVerdicts = Pick<RouteRecords, "isSlow" | "failingPercent">;
+export type RouteVerdicts = Pick<RouteRecords, "isSlow" | "failingPercent" | "forget">;
 
 /**
  * Stores the routes that exceed their latency or error threshold ("bound") in `Service.slow_routes` and
@@ -25,6 +26,7 @@ export function boundsReconciler(verdicts: RouteVerdicts): Reconciler {
     reconcile(view, key, { nowMs }) {
       const service = view.get("service", key);
       if (service === undefined || !isWatched(service)) return { changes: [] };
+      verdicts.forget(key, replacedPeriods(view, service, nowMs));
       // The fields with an underscore are protobuf's presence markers, which must be dropped with their fields.
       const { slowRoutes, _slowRoutes, failingRoutes, _failingRoutes, ...rest } = service;
       const [slow, failing] = [slowRoutesOf(service, verdicts), failingRoutesOf(service, verdicts)];

@@ -5,6 +5,7 @@ import { addLatency, type LatencyBuckets } from "../../../../../model/routes/lat
 import { addOutcomes, noOutcomes } from "../../../../../model/routes/route-outcomes.ts";
 import { RateWindow } from "../rate-window.ts";
 import { defaultErrorsPercent, initialErrorRateState, nextErrorRateState } from "./failing.ts";
+import { isExplainedBy, type Period, withFaultAt } from "./replacements.ts";
 import { initialSlowness, nextSlowness, stepMs } from "./slowness.ts";
 
 /**
@@ -51,8 +52,14 @@ export class RouteRecord {
   #outcomes = noOutcomes();
   #failing = initialErrorRateState;
   #bounds: Pick<Route, "slowMs" | "errorsPercent">;
+  /** When requests have lately failed, and when they were late. */
+  #failures: Period | undefined;
+  #delays: Period | undefined;
+  /** The time of which this record knows nothing, but from which a stored verdict may stem. */
+  readonly #unobserved: Period;
 
   constructor(route: Route, nowMs: number) {
+    this.#unobserved = { fromMs: -Infinity, untilMs: nowMs };
     this.#bounds = route;
     this.#stepNumber = Math.floor(nowMs / stepMs);
   }
@@ -72,6 +79,8 @@ export class RouteRecord {
     this.#step.late += late;
     if (count.outcomes) addOutcomes(this.#outcomes, count.outcomes);
     if (overdue > 0) this.#step.overdueByNode.set(nodeId, overdue);
+    if (count.outcomes?.failed) this.#failures = withFaultAt(this.#failures, nowMs);
+    if (late + overdue > 0) this.#delays = withFaultAt(this.#delays, nowMs);
   }
 
   traffic(nowMs: number, seconds: number): Traffic {
@@ -98,6 +107,14 @@ export class RouteRecord {
   clearFailures(): void {
     this.#failing = { ...initialErrorRateState, percent: 0 };
     this.#outcomes = noOutcomes();
+  }
+
+  /** Resets each detector whose evidence stems from tasks that have been replaced. */
+  forget(periods: readonly Period[], nowMs: number): void {
+    if (isExplainedBy(periods, this.#failures ?? this.#unobserved, nowMs)) this.clearFailures();
+    if (!isExplainedBy(periods, this.#delays ?? this.#unobserved, nowMs)) return;
+    this.#step = emptyStep();
+    this.#slowness = { ...initialSlowness, isSlow: false };
   }
 
   /** Applies the route's current thresholds, and resets the detector of any that changed. */

@@ -10,6 +10,7 @@ import { percentilesOf } from "../../../../../model/routes/latency-buckets.ts";
 import { routesOf } from "../../../../../model/routes/service-routes.ts";
 import { isScaledToZero } from "../../../../../model/stopped-service.ts";
 import type { Store } from "../../../../../store/store.ts";
+import type { Period } from "./replacements.ts";
 import { emptyTotals, RouteRecord, type RouteTotals } from "./route-record.ts";
 
 export interface RouteRecordsDeps {
@@ -85,6 +86,12 @@ export class RouteRecords {
       ? this.#getOrCreate(serviceId, route)
       : this.#serviceRoutes(serviceId)?.records.get(route);
     return record?.failingPercent(this.#deps.clock.monotonic());
+  }
+
+  /** Drops the service's errors and delays if they all lie in one of these periods, which are relative to now. */
+  forget(serviceId: string, periods: readonly Period[]): void {
+    for (const record of this.#services.get(serviceId)?.records.values() ?? [])
+      record.forget(periods, this.#deps.clock.monotonic());
   }
 
   remove(serviceId: string): void {

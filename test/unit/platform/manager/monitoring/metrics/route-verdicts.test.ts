@@ -20,7 +20,11 @@ table(
   "the stored verdict on a route",
   ([service, percent]: [Service, number?]) => {
     const tx = stateWith({ service: [service] });
-    const reconciler = boundsReconciler({ isSlow: () => undefined, failingPercent: () => percent });
+    const reconciler = boundsReconciler({
+      isSlow: () => undefined,
+      failingPercent: () => percent,
+      forget() {},
+    });
     for (const change of reconciler.reconcile(tx, "web", { nowMs: 0, newId: () => "" }).changes)
       change(tx);
     return tx.get("service", "web");

@@ -176,7 +176,7 @@ table("the kills for memory", (tasks: Task[]) => currentKills(aService(), tasks,
 table(
   "the verdicts on a slow and failing route",
   (service: Service[]) =>
-    boundsReconciler({ isSlow: () => true, failingPercent: () => 50 }).reconcile(
+    boundsReconciler({ isSlow: () => true, failingPercent: () => 50, forget() {} }).reconcile(
       stateWith({ service }),
       "web",
       { nowMs, newId: () => "" },
