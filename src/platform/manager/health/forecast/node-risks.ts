@@ -2,6 +2,7 @@ import { fewNames } from "../../../../base/lists.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { NodeForecast } from "../../../../gen/skep/NodeForecast.ts";
 import type { QuorumRisk } from "../../../../gen/skep/QuorumRisk.ts";
+import { featureNames, hasFeature } from "../../../../model/features/features.ts";
 import { hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
 import { acceptsTasks, isUp } from "../../../../scheduler/filters/ready.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
@@ -52,10 +53,17 @@ function quorumRemedy(view: StoreView, voters: readonly Node[]): string {
   const refs = (nodes: readonly Node[]) => nodes.map((node) => nodeCliRef(view, node)).join(" ");
   const missing = voters.filter((node) => !isReachable(node));
   const shortfall = Math.max(0, managersMin - (voters.length - missing.length));
+  // A worker that is older than the managers may lack a feature in use, and its promotion would be refused.
+  const managerFeatures = featureNames.filter((feature) =>
+    voters.every(({ description }) => hasFeature(description, feature)),
+  );
+  const isOutdated = ({ description }: Node) =>
+    managerFeatures.some((feature) => !hasFeature(description, feature));
   const workersToPromote = [...view.all("node")]
     .filter((node) => node.managerStatus === null && isUp(node))
     .sort(
       (a, b) =>
+        Number(isOutdated(a)) - Number(isOutdated(b)) ||
         Number(acceptsTasks(b)) - Number(acceptsTasks(a)) ||
         (hostnameOf(a) < hostnameOf(b) ? -1 : 1),
     )
@@ -66,6 +74,7 @@ function quorumRemedy(view: StoreView, voters: readonly Node[]): string {
   );
   const commands = [
     missing.length > 0 && `skep node demote ${refs(missing)}`,
+    workersToPromote.some(isOutdated) && "skep node upgrade",
     newHostPlaceholders.length > 0 &&
       `skep node add ${newHostPlaceholders.map((host) => `ssh://${host}`).join(" ")}`,
     shortfall > 0 &&

@@ -230,6 +230,14 @@ table(
       [aHost(2, {}, drained), aHost(3, { hostname: "z" }), aHost(4)],
       'run "skep node promote host4 z"',
     ],
+    "prefers a worker with the managers' version": [
+      [manager(2), aHost(3, { features: ["routes"] }), aHost(4)],
+      'run "skep node promote host4"',
+    ],
+    "upgrades an older worker first": [
+      [manager(2), aHost(3, { features: ["routes"] })],
+      'run "skep node upgrade", then "skep node promote host3"',
+    ],
     "promotes no worker that is down": [
       [manager(2), aHost(3, {}, down)],
       'run "skep node add ssh://HOST1", then "skep node promote HOST1"',
