@@ -52,6 +52,7 @@ const rules: Record<string, Rule> = {
   "PathAnswer.hasOnlyHiddenFiles": { ifLost: "the node reports it to the next leader" },
   "PathAnswer.location": { ifLost: "the node reports it to the next leader" },
   "PathAnswer.isEmpty": { ifLost: "the node reports it to the next leader" },
+  "Webhook.unconfirmed": { ifLost: "an incident whose delivery has failed may stay open" },
   "Problem.causeId": { ifLost: "a cause and its consequences may end in separate messages" },
   "Problem.stage": { ifLost: "the alert is repeated" },
   "Problem.isIncomplete": { ifLost: "it is computed with each list of problems" },

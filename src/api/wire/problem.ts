@@ -75,7 +75,7 @@ export interface FailureJson {
 /** The body of POST /swarm/webhook. Absent fields keep their values. */
 export interface WebhookSpecJson {
   readonly URL?: string | undefined;
-  /** "slack", "mattermost", "discord", "teams" or "ntfy" */
+  /** "slack", "mattermost", "discord", "teams", "ntfy", "google-chat" or "pagerduty" */
   readonly Kind?: string | undefined;
   /** How long a problem must last before it is reported, in nanoseconds. */
   readonly After?: number | undefined;

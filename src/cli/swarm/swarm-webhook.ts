@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
+import { requiredKindOf, webhookKinds, webhookKindsText } from "../../api/syntax/webhook-kinds.ts";
 import type { WebhookSpecJson } from "../../api/wire/problem.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
@@ -17,7 +18,6 @@ interface SetOptions {
   heartbeat?: string;
 }
 
-const kinds = ["slack", "mattermost", "discord", "teams", "ntfy"] as const;
 const explain = explainOldDaemon("skep swarm webhook");
 
 /** Adds `skep swarm webhook` and its commands. */
@@ -29,10 +29,7 @@ export function addWebhookCommands(swarm: Command, open: OpenSession): void {
     .command("set")
     .description("Set the webhook, or change its settings")
     .argument("[url]", 'its URL, or "-" to read it from standard input (default: keep it)')
-    .option(
-      "--kind <kind>",
-      "slack, mattermost, discord, teams or ntfy (default: by the URL, else slack)",
-    )
+    .option("--kind <kind>", `${webhookKindsText} (default: by the URL, else slack)`)
     .option(
       "--after <duration>",
       "how long a problem must last, or stay resolved, before a message is sent (default: 1m)",
@@ -71,7 +68,7 @@ async function setWebhook(
   { kind, after, name, heartbeat }: SetOptions,
 ): Promise<void> {
   const body: WebhookSpecJson = {
-    Kind: kind === undefined ? undefined : parseChoice("--kind", kind, kinds),
+    Kind: kind === undefined ? undefined : parseChoice("--kind", kind, webhookKinds),
     After: after === undefined ? undefined : parseDuration("--after", after),
     Name: name,
     HeartbeatURL: heartbeat === "off" ? "" : heartbeat,
@@ -80,6 +77,11 @@ async function setWebhook(
   if (body.URL === "") throw invalidArgument("the webhook's URL is empty");
   if (heartbeat === "") throw invalid("--heartbeat", heartbeat, 'a URL or "off"');
   const { Server, Kind, HeartbeatServer } = await session.client.webhook.set(body).catch(explain);
+  const requiredKind = body.URL && URL.canParse(body.URL) && requiredKindOf(new URL(body.URL));
+  if (requiredKind && requiredKind !== Kind)
+    session.warn(
+      `${Server} will reject the alerts until you upgrade all managers to ${firstVersion("more-webhooks")}`,
+    );
   if (body.HeartbeatURL && !HeartbeatServer)
     throw new Error(
       `the webhook is set without its heartbeat: upgrade all managers to ${firstVersion("heartbeat")} first`,

@@ -124,6 +124,11 @@ const rows = {
     cluster: ({ webhook }) =>
       Boolean(webhook?.heartbeatUrl) || ["discord", "teams"].includes(webhook?.kind ?? ""),
   },
+  "more-webhooks": {
+    title: "webhooks of Google Chat and PagerDuty",
+    since: "0.8.0",
+    cluster: ({ webhook }) => ["google-chat", "pagerduty"].includes(webhook?.kind ?? ""),
+  },
   "private-traffic": {
     title: "--encrypted, --data-path-from and the encryption of existing networks",
     since: "0.4.0",

@@ -30,7 +30,7 @@ export const additions = {
   ],
   "0.6.0": ["env-files", "renewed-volumes"],
   "0.7.0": ["service-inputs", "rollback-options"],
-  "0.8.0": ["stale-copies"],
+  "0.8.0": ["more-webhooks", "stale-copies"],
 } as const;
 
 export type Addition = (typeof additions)[keyof typeof additions][number];

@@ -34,7 +34,9 @@ export function problemMethods({
   };
   const sendTestMessage = async (target: Webhook): Promise<void> => {
     const note = "this is a test; problems of the swarm will be told here";
-    const error = await postMessage(target, { begun: [], over: [], note }, { clock, proxies });
+    const clusterId = store.view().cluster()?.id ?? "";
+    const message = { begun: [], over: [], note, isTest: true, clusterId };
+    const error = await postMessage(target, message, { clock, proxies });
     if (error !== "") {
       throw failedPrecondition(`the webhook took no message: ${error}`);
     }
@@ -78,8 +80,10 @@ export function problemMethods({
         const { webhook: current, ...cluster } = required(tx.cluster() ?? null, "the cluster");
         const webhook = nextWebhook(current ?? undefined, request);
         requireFeature(tx, "webhook", "the webhook");
-        const usesHeartbeat = features.heartbeat.cluster?.({ ...cluster, webhook });
-        if (usesHeartbeat) requireFeature(tx, "heartbeat", "the webhook");
+        for (const feature of ["heartbeat", "more-webhooks"] as const) {
+          const isUsed = features[feature].cluster?.({ ...cluster, webhook });
+          if (isUsed) requireFeature(tx, feature, "the webhook");
+        }
         const hasAnyUrl = webhook.url || webhook.heartbeatUrl;
         tx.update("cluster", hasAnyUrl ? { ...cluster, webhook } : cluster);
         return { webhook: withoutSecret(webhook) };

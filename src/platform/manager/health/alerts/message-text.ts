@@ -5,6 +5,9 @@ import type { AlertUpdates } from "./plan-message.ts";
 
 const headings = ["PROBLEM", "WORSE", "CHANGED", "BETTER", "OVER"] as const;
 
+/** A lost host may have dozens of volumes with long advice, but the reader first needs to know what is down. */
+const ranks = { cause: 0, consequence: 1, volume: 2, resolved: 3 };
+
 /** A cause, followed by its consequences. */
 interface Group {
   readonly heading: (typeof headings)[number];
@@ -28,14 +31,22 @@ export function titleOf(updates: AlertUpdates): string {
     .join(", and ");
 }
 
+export interface Paragraph {
+  readonly text: string;
+  /** A message that is too long leaves out the highest ranks. A cause never ranks higher than its consequences. */
+  readonly rank: number;
+}
+
 /** Formats each problem as a summary line, followed by its advice unless the problem is resolved. */
-export function paragraphsOf(updates: AlertUpdates): string[] {
+export function paragraphsOf(updates: AlertUpdates): Paragraph[] {
   return groupsOf(updates).flatMap(({ heading, problems }) =>
-    problems.map(({ text, severity }, index) => {
+    problems.map(({ text, severity, object }, index) => {
       const [summary, ...advice] = clausesOf(text);
       const line = `${index === 0 ? `${heading}:` : "↳"} ${summary}`;
-      if (heading === "OVER") return line;
-      return [severity === "critical" ? `${line} (critical)` : line, ...advice].join("\n  ");
+      if (heading === "OVER") return { text: line, rank: ranks.resolved };
+      const lines = [severity === "critical" ? `${line} (critical)` : line, ...advice];
+      const consequenceRank = object === "volume" ? ranks.volume : ranks.consequence;
+      return { text: lines.join("\n  "), rank: index === 0 ? ranks.cause : consequenceRank };
     }),
   );
 }

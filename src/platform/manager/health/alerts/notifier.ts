@@ -8,19 +8,23 @@ import type { OwnAddresses } from "../problems/address-changes.ts";
 import { listProblems } from "../problems/find-problems.ts";
 import { withHiddenProblems } from "../problems/hidden-problems.ts";
 import { noLeaderProblem } from "../problems/node-problems.ts";
+import { problemId, swarmSubject } from "../problems/problem.ts";
 import { withProblemTimes } from "../problems/problem-times.ts";
 import { Heartbeat, type HeartbeatDeps } from "./heartbeat.ts";
+import { firstIncidents } from "./pagerduty-events.ts";
 import {
   type ConditionObservations,
   hasAlertUpdates,
   inheritedObservations,
+  type Message,
   observationsAfter,
   observe,
   openAlertsAfter,
   planMessage,
 } from "./plan-message.ts";
 import type { postMessage } from "./post-message.ts";
-import type { Message } from "./webhook-request.ts";
+import { abandonedAmong, unconfirmedAfter, unconfirmedBefore } from "./unconfirmed-incidents.ts";
+import { kindOf } from "./webhook-request.ts";
 
 const pollIntervalMsMax = 5_000;
 /** The maximum backoff after a failed delivery. */
@@ -55,6 +59,10 @@ export class Notifier {
     observations: new Map(),
     told: [],
   };
+  /** Whether PagerDuty may have an incident about the lack of a leader, as after a restart of this daemon. */
+  #isNoLeaderUnconfirmed = true;
+  /** When this manager last had no leader, on the monotonic clock. */
+  #noLeaderAtMs: number;
   /** The outcome of the last delivery, until it is in the store. */
   #unsaved: Outcome | undefined;
   readonly #heartbeat: Heartbeat;
@@ -62,6 +70,7 @@ export class Notifier {
 
   constructor(deps: NotifierDeps) {
     this.#deps = deps;
+    this.#noLeaderAtMs = deps.clock.monotonic();
     this.#heartbeat = new Heartbeat(deps);
   }
 
@@ -95,10 +104,11 @@ export class Notifier {
         .beatIfDue(this.#stopping.signal)
         .catch((err: unknown) => log.debug({ err }, "a heartbeat was left out"));
       if (!this.#webhook()?.url) continue;
-      await this.#reportNoLeader();
+      // Both share the backoff, and only the first stores its error.
       await this.#reportClusterProblems().catch((err: unknown) =>
         log.debug({ err }, "the webhook's state cannot be stored now"),
       );
+      await this.#reportNoLeader();
     } while (this.#webhook());
     this.#clusterObservations = undefined;
     this.#noLeaderAlert = { observations: new Map(), told: [] };
@@ -126,8 +136,18 @@ export class Notifier {
     const observations = observe(this.#noLeaderAlert.observations, inputs);
     this.#noLeaderAlert = { observations, told: openAlerts };
     const updates = planMessage(observations, inputs);
-    if (!hasAlertUpdates(updates) || !this.#mayPost(webhook)) return;
-    const error = await this.#post(webhook, updates);
+    if (problems.length > 0) this.#noLeaderAtMs = inputs.nowMs;
+    const isAbandoned =
+      this.#isNoLeaderUnconfirmed &&
+      hasIncidents(webhook) &&
+      inputs.nowMs - this.#noLeaderAtMs >= inputs.afterMs;
+    if (!(hasAlertUpdates(updates) || isAbandoned) || !this.#mayPost(webhook)) return;
+    const abandonedIds = isAbandoned ? [problemId(swarmSubject, "no-leader")] : [];
+    const error = await this.#post(
+      { ...webhook, told: [...openAlerts] },
+      { ...updates, abandonedIds },
+    );
+    this.#isNoLeaderUnconfirmed = error !== "";
     if (error !== "") return;
     this.#noLeaderAlert = {
       observations: observationsAfter(observations, updates),
@@ -152,15 +172,18 @@ export class Notifier {
     const times = store.view().cluster()?.problemTimes?.list ?? [];
     this.#clusterObservations ??= inheritedObservations(times, clock.now(), inputs.nowMs);
     this.#clusterObservations = observe(this.#clusterObservations, inputs);
-    const updates = planMessage(this.#clusterObservations, inputs);
+    const due = planMessage(this.#clusterObservations, inputs);
+    const updates = hasIncidents(webhook) ? firstIncidents(due) : due;
+    const abandonedIds = abandonedAmong(webhook.unconfirmed?.ids ?? [], problems);
     const hasLastDeliveryFailed = webhook.error !== "";
-    if (!hasAlertUpdates(updates) && !hasLastDeliveryFailed) return;
+    if (!hasAlertUpdates(updates) && !hasLastDeliveryFailed && abandonedIds.length === 0) return;
     if (!this.#mayPost(webhook)) return;
     // A problem that began and ended while deliveries were failing is never reported, so mention the gap.
     const note = "the webhook works again, and may have missed a problem";
-    const message = hasAlertUpdates(updates) ? updates : { ...updates, note };
+    const message = { ...updates, abandonedIds, ...(!hasAlertUpdates(updates) && { note }) };
     // Confirm the leadership first, so that a deposed leader sends no stale alerts.
     await readBarrier();
+    if (hasIncidents(webhook)) await this.#saveUnconfirmed(webhook.url, message);
     const error = await this.#post(webhook, message);
     if (this.#stopping.signal.aborted && error !== "") return;
     if (error === "")
@@ -184,8 +207,9 @@ export class Notifier {
 
   /** Sends the message and updates the backoff. Returns the error, or "" on success. */
   async #post(webhook: Webhook, message: Message): Promise<string> {
-    const { post, clock, log } = this.#deps;
-    const error = await post(webhook, message, this.#deps, this.#stopping.signal);
+    const { post, store, clock, log } = this.#deps;
+    const clusterId = store.view().cluster()?.id ?? "";
+    const error = await post(webhook, { ...message, clusterId }, this.#deps, this.#stopping.signal);
     const previousFailures = this.#retry.url === webhook.url ? this.#retry.failures : 0;
     const failures = error === "" ? 0 : previousFailures + 1;
     const initialMs = Math.min(durationMs(webhook.after, 0), pollIntervalMsMax);
@@ -193,6 +217,18 @@ export class Notifier {
     this.#retry = { url: webhook.url, failures, atMs: clock.monotonic() + delayMs };
     if (failures === 1) log.warn({ reason: error }, "the webhook took no message");
     return error;
+  }
+
+  async #saveUnconfirmed(url: string, message: Message): Promise<void> {
+    await this.#deps.store.update((tx) => {
+      const cluster = tx.cluster();
+      const webhook = cluster?.webhook;
+      if (!cluster || webhook?.url !== url) return;
+      const known = webhook.unconfirmed?.ids ?? [];
+      const ids = unconfirmedBefore(known, webhook.told, message);
+      if (ids.length > known.length)
+        tx.update("cluster", { ...cluster, webhook: { ...webhook, unconfirmed: { ids } } });
+    });
   }
 
   /** No further message is sent until the outcome of the last one is stored. */
@@ -210,10 +246,19 @@ export class Notifier {
           ? {
               told: openAlertsAfter(webhook.told, message),
               deliveredAt: toTimestamp(clock.now()),
+              ...(webhook.unconfirmed && {
+                unconfirmed: {
+                  ids: unconfirmedAfter(webhook.unconfirmed.ids, webhook.told, message),
+                },
+              }),
             }
           : {};
       tx.update("cluster", { ...cluster, webhook: { ...webhook, ...delivered, error } });
     });
     this.#unsaved = undefined;
   }
+}
+
+function hasIncidents(webhook: Webhook): boolean {
+  return kindOf(webhook) === "pagerduty";
 }

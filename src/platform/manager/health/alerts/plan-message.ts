@@ -51,6 +51,16 @@ export interface AlertUpdates {
   readonly causes?: readonly Problem[];
 }
 
+/** A message for the webhook. */
+export interface Message extends AlertUpdates {
+  /** Replaces the title that counts the problems. */
+  readonly note?: string;
+  readonly isTest?: boolean;
+  readonly clusterId?: string;
+  /** Root causes that are over, and may have an incident although they have no open alert. */
+  readonly abandonedIds?: readonly string[];
+}
+
 /** A problem that returns within this time after its end is flapping. */
 const flapWindowMs = 3_600_000;
 /** After this time, an alert is sent even if its text is incomplete. */

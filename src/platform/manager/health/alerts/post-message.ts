@@ -5,7 +5,9 @@ import type { Proxies } from "../../../../base/http/choose-proxy.ts";
 import { sendRequest } from "../../../../base/http/send-request.ts";
 import { field } from "../../../../base/json-field.ts";
 import type { Webhook } from "../../../../gen/skep/Webhook.ts";
-import { type Message, requestFor } from "./webhook-request.ts";
+import { pagerDutyRequests } from "./pagerduty-events.ts";
+import type { Message } from "./plan-message.ts";
+import { kindOf, requestFor } from "./webhook-request.ts";
 
 const timeoutMs = 10_000;
 const headers = { "Content-Type": "application/json" };
@@ -25,8 +27,16 @@ export async function postMessage(
   deps: Deps,
   signal?: AbortSignal,
 ): Promise<string> {
-  const { url, body } = requestFor(webhook, message);
-  return await send(url, { method: "POST", body: JSON.stringify(body) }, deps, signal);
+  const kind = kindOf(webhook);
+  const requests =
+    kind === "pagerduty"
+      ? pagerDutyRequests(webhook, message)
+      : [requestFor({ ...webhook, kind }, message)];
+  for (const { url, body } of requests) {
+    const error = await send(url, { method: "POST", body: JSON.stringify(body) }, deps, signal);
+    if (error !== "") return error;
+  }
+  return "";
 }
 
 /** Calls a heartbeat URL, and resolves like `postMessage`. Older versions of Uptime Kuma take only GET. */

@@ -1,12 +1,8 @@
+import { requiredKindOf } from "../../../../api/syntax/webhook-kinds.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { Webhook } from "../../../../gen/skep/Webhook.ts";
 import { paragraphsOf, titleOf } from "./message-text.ts";
-import type { AlertUpdates } from "./plan-message.ts";
-
-/** A message for the webhook. `note` replaces the title that counts the problems. */
-export interface Message extends AlertUpdates {
-  readonly note?: string;
-}
+import type { AlertUpdates, Message } from "./plan-message.ts";
 
 /**
  * ntfy accepts 4,096 bytes, and its older versions count the whole JSON. Problems that do not fit are summarized as a
@@ -19,7 +15,12 @@ const discordBytesMax = 1_500;
 /** The path of a Discord webhook. With "/slack" it takes Slack's JSON. */
 export const discordPath = /^\/api(\/v\d+)?\/webhooks\/\d+\/[^/]+(\/slack)?\/?$/;
 
-/** Builds the URL and JSON body for the webhook's kind of receiver. */
+/** The format in which the webhook gets its messages. An older leader may have stored a kind that the URL rejects. */
+export function kindOf({ url, kind }: Pick<Webhook, "url" | "kind">): string {
+  return (url && requiredKindOf(new URL(url))) || kind;
+}
+
+/** Builds the URL and JSON body for a chat or push service. */
 export function requestFor(
   { url, kind, name }: Pick<Webhook, "url" | "kind" | "name">,
   message: Message,
@@ -36,6 +37,10 @@ export function requestFor(
       ...linesOf(message, discordBytesMax, escapeForDiscord),
     ].join("\n");
     return { url: address, body: { content, allowed_mentions: { parse: [] } } };
+  }
+  if (kind === "google-chat") {
+    const text = [escapeForGoogle(title), ...linesOf(message, linesBytesMax, escapeForGoogle)];
+    return { url: address, body: { text: ["```", ...text, "```"].join("\n") } };
   }
   const lines = linesOf(message, linesBytesMax);
   if (kind === "teams") return { url: address, body: adaptiveCard([title, ...lines]) };
@@ -77,6 +82,12 @@ function adaptiveCard(lines: readonly string[]): object {
   };
 }
 
+// Google Chat has no escape character, so the text goes into a code block. A zero-width space keeps a quoted error from
+// ending the block, and from forming a mention such as <users/all>.
+function escapeForGoogle(text: string): string {
+  return text.replaceAll(/[`<]/g, "$&\u200b");
+}
+
 function escapeForDiscord(text: string): string {
   return text.replaceAll(/[\\*_~`|<[]/g, "\\$&");
 }
@@ -86,12 +97,17 @@ function linesOf(
   bytesMax: number,
   escapeText = (text: string) => text,
 ): string[] {
-  const all = paragraphsOf(updates).map(escapeText);
+  const all = paragraphsOf(updates).map(({ text, rank }) => ({ text: escapeText(text), rank }));
   let bytes = 0;
-  const shown = all.filter((line) => {
-    bytes += Buffer.byteLength(JSON.stringify(line));
-    return bytes <= bytesMax;
-  });
+  const fitting = new Set(
+    all
+      .toSorted((a, b) => a.rank - b.rank)
+      .filter(({ text }) => {
+        bytes += Buffer.byteLength(JSON.stringify(text));
+        return bytes <= bytesMax;
+      }),
+  );
+  const shown = all.filter((paragraph) => fitting.has(paragraph)).map(({ text }) => text);
   const more = all.length - shown.length;
   return more === 0 ? shown : [...shown, `and ${more} more: see "skep status"`];
 }

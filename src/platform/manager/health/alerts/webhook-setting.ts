@@ -1,10 +1,15 @@
+import {
+  requiredKindOf,
+  webhookKinds,
+  webhookKindsText,
+} from "../../../../api/syntax/webhook-kinds.ts";
 import { ClusterError, invalidArgument } from "../../../../base/errors.ts";
 import type { SetWebhookRequest } from "../../../../gen/skep/SetWebhookRequest.ts";
 import type { Webhook } from "../../../../gen/skep/Webhook.ts";
 import { durationMs, toDuration } from "../../../../model/time.ts";
-import { discordPath } from "./webhook-request.ts";
+import { routingKeyParameter } from "./pagerduty-events.ts";
+import { discordPath, kindOf } from "./webhook-request.ts";
 
-const kinds = ["slack", "mattermost", "discord", "teams", "ntfy"];
 const alertDelayMs = { min: 1_000, usual: 60_000, max: 86_400_000 };
 const urlLengthMax = 2_000;
 const nameLengthMax = 60;
@@ -32,7 +37,7 @@ export function nextWebhook(current: Webhook | undefined, request: SetWebhookReq
     throw invalid(`its name must be one line of at most ${nameLengthMax} characters`);
   }
   // A new URL starts with no open alerts (`told`), so it is notified of all existing problems.
-  const { told = [], error = "", deliveredAt = null } = sameReceiver ?? {};
+  const { told = [], error = "", deliveredAt = null, unconfirmed } = sameReceiver ?? {};
   const heartbeatError = heartbeatUrl === current?.heartbeatUrl && current?.heartbeatError;
   return {
     url,
@@ -42,6 +47,7 @@ export function nextWebhook(current: Webhook | undefined, request: SetWebhookReq
     after: toDuration(delayMs),
     name,
     told,
+    ...(unconfirmed && { unconfirmed }),
     error,
     deliveredAt,
   };
@@ -51,6 +57,7 @@ export function nextWebhook(current: Webhook | undefined, request: SetWebhookReq
 export function withoutSecret(webhook: Webhook): Webhook {
   return {
     ...webhook,
+    kind: kindOf(webhook),
     url: webhook.url && new URL(webhook.url).origin,
     ...(webhook.heartbeatUrl && { heartbeatUrl: new URL(webhook.heartbeatUrl).origin }),
   };
@@ -72,14 +79,21 @@ function parseUrl(text: string, subject = "its URL"): URL {
 }
 
 function checkKind(kind: string, url: URL): void {
-  if (!kinds.includes(kind))
-    throw invalid("its kind must be slack, mattermost, discord, teams or ntfy");
+  if (!webhookKinds.some((known) => known === kind))
+    throw invalid(`its kind must be ${webhookKindsText}`);
+  if (kind === "pagerduty" && !/^\w{32}$/.test(url.searchParams.get(routingKeyParameter) ?? "")) {
+    throw invalid(
+      `the URL for PagerDuty must end with ?${routingKeyParameter}= and the 32 characters of an integration key`,
+    );
+  }
   if (kind === "ntfy" && !/\/[\w-]{1,64}$/.test(url.pathname)) {
     throw invalid("the URL for ntfy must end with its topic, as in https://ntfy.sh/TOPIC");
   }
 }
 
 function detectKind(url: URL, current: Webhook | undefined): string {
+  const requiredKind = requiredKindOf(url);
+  if (requiredKind) return requiredKind;
   if (discordPath.test(url.pathname)) return "discord";
   if (/^\/webhookb2\/|\/workflows\/[^/]+\/triggers\//.test(url.pathname)) return "teams";
   if (current?.url && new URL(current.url).origin === url.origin) return current.kind;

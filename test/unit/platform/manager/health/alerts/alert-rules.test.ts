@@ -4,13 +4,11 @@ import type { Webhook } from "../../../../../../src/gen/skep/Webhook.ts";
 import { toDuration } from "../../../../../../src/model/time.ts";
 import {
   inheritedObservations,
+  type Message,
   observe,
   planMessage,
 } from "../../../../../../src/platform/manager/health/alerts/plan-message.ts";
-import {
-  type Message,
-  requestFor,
-} from "../../../../../../src/platform/manager/health/alerts/webhook-request.ts";
+import { requestFor } from "../../../../../../src/platform/manager/health/alerts/webhook-request.ts";
 import { withoutSecret } from "../../../../../../src/platform/manager/health/alerts/webhook-setting.ts";
 import { nextSilences } from "../../../../../../src/platform/manager/health/problems/silences.ts";
 import { having, partOf, refused, table } from "../../../../../support/tables.ts";

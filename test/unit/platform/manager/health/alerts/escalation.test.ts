@@ -67,7 +67,12 @@ function messagesOf(history: History, hasElection = () => false, afterMs = 2 * s
       openAlertsAfter(told, updates),
     ];
     if (hasAlertUpdates(updates))
-      messages.push(`${step} ${paragraphsOf(updates).join(" ").replaceAll(" (critical)", "")}`);
+      messages.push(
+        `${step} ${paragraphsOf(updates)
+          .map(({ text }) => text)
+          .join(" ")
+          .replaceAll(" (critical)", "")}`,
+      );
   }
   return messages;
 }

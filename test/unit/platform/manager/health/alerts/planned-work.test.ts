@@ -35,7 +35,11 @@ async function run([silenced, ...steps]: [string[], ...Step[]]) {
     readBarrier: async () => {},
     beat: async () => "",
     async post(_, message) {
-      sent.push(paragraphsOf(message).join("\n"));
+      sent.push(
+        paragraphsOf(message)
+          .map(({ text }) => text)
+          .join("\n"),
+      );
       return "";
     },
   });

@@ -1,6 +1,9 @@
 import type { SetWebhookRequest } from "../../../../../../src/gen/skep/SetWebhookRequest.ts";
 import type { Webhook } from "../../../../../../src/gen/skep/Webhook.ts";
-import { nextWebhook } from "../../../../../../src/platform/manager/health/alerts/webhook-setting.ts";
+import {
+  nextWebhook,
+  withoutSecret,
+} from "../../../../../../src/platform/manager/health/alerts/webhook-setting.ts";
 import { having, partOf, refused, table } from "../../../../../support/tables.ts";
 
 const [url, heartbeatUrl] = ["https://chat.test/key", "https://beat.test/key"];
@@ -20,6 +23,26 @@ table("a first webhook", (request: Partial<SetWebhookRequest>) => set(request), 
   "is for Slack by default": [{ url: "https://chat.test" }, having({ kind: "slack" })],
   "knows Teams by the path": [{ url: "https://chat.test/webhookb2/a" }, having({ kind: "teams" })],
   "knows ntfy by the host": [{ url: "https://ntfy.test/a" }, having({ kind: "ntfy" })],
+  "knows Google Chat by the host": [
+    { url: "https://chat.googleapis.com/v1/spaces/a/messages?key=k" },
+    having({ kind: "google-chat" }),
+  ],
+  "knows PagerDuty by the host and path": [
+    { url: `https://events.eu.pagerduty.com/v2/enqueue?routing_key=${"k".repeat(32)}` },
+    having({ kind: "pagerduty" }),
+  ],
+  "stays for Slack at another path of PagerDuty": [
+    { url: "https://events.pagerduty.com/integration/k/enqueue" },
+    having({ kind: "slack" }),
+  ],
+  "stays for Slack at that path elsewhere": [
+    { url: "https://chat.test/v2/enqueue" },
+    having({ kind: "slack" }),
+  ],
+  "needs a whole key for PagerDuty": [
+    { url: "https://events.pagerduty.com/v2/enqueue?routing_key=short" },
+    refused(/^(?!.*short).*32 characters/),
+  ],
   "needs a topic for ntfy": [{ url: "https://ntfy.test" }, refused(/end with its topic/)],
 });
 
@@ -42,5 +65,17 @@ table(
       { heartbeatUrl: url },
       having({ heartbeatError: undefined }),
     ],
+  },
+);
+
+table(
+  "a webhook that an older leader has stored",
+  (stored: string) => withoutSecret(partOf({ url: stored, kind: "slack" })),
+  {
+    "gets the only kind that its service takes": [
+      "https://chat.googleapis.com/v1/spaces/a/messages?key=k",
+      { url: "https://chat.googleapis.com", kind: "google-chat" },
+    ],
+    "keeps its kind elsewhere": [url, having({ kind: "slack" })],
   },
 );

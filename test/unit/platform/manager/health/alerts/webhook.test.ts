@@ -58,6 +58,22 @@ describe("the request to a webhook", () => {
     assert.match(JSON.stringify(body), /PROBLEM: a\\\\_b.*more.*"allowed_mentions":\{"parse":\[\]/);
   });
 
+  it("lists the services of a lost host before it runs out of room for its volumes", () => {
+    const effect = (object: string, n: number) => ({
+      ...problem(`${object} ${n}; ${"advice ".repeat(object === "volume" ? 60 : 1)}`),
+      id: `${object}${n}`,
+      object,
+      causeId: "swarm/swarm/quorum",
+    });
+    const volumes = Array.from({ length: 30 }, (_, n) => effect("volume", n));
+    const begun = [problem("lost"), ...volumes, effect("service", 1), effect("service", 2)];
+    const webhook = { url: "https://chat.test/k", kind: "slack", name: "" };
+    assert.match(
+      JSON.stringify(requestFor(webhook, { begun, over: [] }).body),
+      /PROBLEM: lost.*↳ volume 0.*↳ service 1.*↳ service 2.*and 24 more/,
+    );
+  });
+
   it("for ntfy goes to its root, and fits into 4,096 bytes", () => {
     const begun = Array.from({ length: 100 }, (_, n) => ({
       ...problem('"ü'.repeat(300)),
