@@ -118,7 +118,7 @@ const rules: Record<string, Rule> = {
 describe("the stored fields", () => {
   const stored = storedFieldsOf(schema);
 
-  for (const version of ["0.5.0", "0.6.0"] as const) {
+  for (const version of ["0.5.0", "0.6.0", "0.7.0"] as const) {
     it(`are those of ${version}, and those with a rule for older managers`, () => {
       const file = join(releasedFolder, releases[version], "stored-fields.json");
       const released: StoredFields = JSON.parse(readFileSync(file, "utf8"));

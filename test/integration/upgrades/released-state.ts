@@ -8,7 +8,13 @@ import { shiftedClock } from "../../support/cluster/shifted-clock.ts";
 import { failed, nodesOf, serviceOf, skep } from "../../support/cluster/test-cluster.ts";
 import { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../../support/cluster/test-hosts.ts";
+import { writeFiles } from "../../support/folders.ts";
 import { buildTestImage } from "../../support/images/test-image.ts";
+import {
+  checkDepot,
+  checkResolverState,
+  releasedStock,
+} from "../../support/released/released-depot.ts";
 import { checkForum, checkSilenceAndStaleCopy } from "../../support/released/released-forum.ts";
 import {
   checkLedger,
@@ -31,14 +37,16 @@ import { until } from "../../support/until.ts";
 
 /**
  * The first versions had no builds, autoscaling or encrypted networks. 0.3.0 added the site, 0.4.0 the wiki, 0.5.0 the
- * ledger, and 0.6.0 the forum.
+ * ledger, 0.6.0 the forum, and 0.7.0 the depot.
  */
 function contentOf(version: string) {
   const isFirst = ["9b044b9", "5997d44"].includes(version);
   const hasSite = !isFirst && version !== "9787e61";
   const hasWiki = hasSite && version !== "7687929";
   const hasLedger = hasWiki && version !== "09fdd86e";
-  return { isFirst, hasSite, hasWiki, hasLedger, hasForum: hasLedger && version !== "cf816ad1" };
+  const hasForum = hasLedger && version !== "cf816ad1";
+  const hasDepot = hasForum && version !== "2afce078";
+  return { isFirst, hasSite, hasWiki, hasLedger, hasForum, hasDepot };
 }
 
 /** `version` is the name of a folder in test/released. */
@@ -46,7 +54,7 @@ export function describeReleasedState(version: string): void {
   describe(`the state of version ${version}`, function () {
     this.timeout(300_000);
     const folder = join(releasedFolder, version);
-    const { isFirst, hasSite, hasWiki, hasLedger, hasForum } = contentOf(version);
+    const { isFirst, hasSite, hasWiki, hasLedger, hasForum, hasDepot } = contentOf(version);
     const repository = join(folder, "repository.tar.xz");
     /** Gives a daemon its own view of the folder in which the state expects the repository. */
     let prefix: string[] = [];
@@ -59,6 +67,7 @@ export function describeReleasedState(version: string): void {
       const copy = join(parent, basename(releasedRepository));
       mkdirSync(copy, { recursive: true });
       await runCommand("tar", ["-C", copy, "-xJf", repository]);
+      writeFiles(join(parent, basename(releasedStock)), { "first/item": "" });
       const script = `mount --bind "$0" ${dirname(releasedRepository)} && exec "$@"`;
       prefix = ["unshare", "--mount", "--propagation=slave", "sh", "-c", script, parent];
     });
@@ -91,6 +100,15 @@ export function describeReleasedState(version: string): void {
       await checkLedger(must(manager, "the manager"));
       if (hasForum) await checkForum(must(manager, "the manager"));
     });
+
+    if (hasDepot) {
+      it("has its inputs, locations, histories of specs and the resolver's names", async () => {
+        checkResolverState(join(folder, "resolver.json"));
+        const [manager] = await openAll(network.hosts, ["manager", "worker"]);
+        await untilBothReady(must(manager, "the manager"));
+        await checkDepot(must(manager, "the manager"));
+      });
+    }
 
     if (hasLedger) {
       it("has its history and all else that expires, on the day when it was saved", async () => {
@@ -199,17 +217,20 @@ function moveRecords(data: string): void {
 }
 
 async function checkCluster(manager: TestDaemon, version: string): Promise<void> {
-  const { isFirst, hasSite, hasWiki, hasLedger, hasForum } = contentOf(version);
+  const { isFirst, hasSite, hasWiki, hasLedger, hasForum, hasDepot } = contentOf(version);
   const list = async (...args: string[]) =>
     (await skep(manager, ...args)).trim().split("\n").sort();
   assert.deepEqual(await list("service", "ls", "--format", "{{.Name}} {{.Mode}}"), [
     "agent global",
     ...(hasForum ? ["album_photos replicated"] : []),
     ...(isFirst ? [] : ["db replicated"]),
+    ...(hasDepot ? ["depot_built replicated", "depot_skipped replicated"] : []),
     ...(hasForum ? ["forum_app replicated"] : []),
     ...(hasLedger ? ["ledger_db replicated"] : []),
+    ...(hasDepot ? ["retried replicated"] : []),
     ...(isFirst ? [] : ["scaled replicated"]),
     ...(hasSite ? ["site_notes replicated", "site_web replicated"] : []),
+    ...(hasDepot ? ["stock_shelf replicated"] : []),
     "web replicated",
     ...(hasWiki ? ["app", "db", "editor"].map((name) => `wiki_${name} replicated`) : []),
     ...(hasWiki ? ["wiki_report replicated job"] : []),

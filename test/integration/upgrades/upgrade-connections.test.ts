@@ -32,7 +32,7 @@ read -r first; echo "$first" | "$real" "$@"
 case $first in "-D --dst-nat"*) sleep 0.5; "$real" -L -p tcp --dst-nat >>${notes};; esac
 exec "$real" "$@"`;
 
-for (const version of ["0.1.0", "0.2.0", "0.3.0", "0.5.0", "0.6.0"] as const) {
+for (const version of ["0.1.0", "0.2.0", "0.3.0", "0.5.0", "0.6.0", "0.7.0"] as const) {
   describe(`an upgrade from ${version}`, function () {
     this.timeout(600_000);
     let cluster: TestCluster;

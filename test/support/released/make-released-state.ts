@@ -7,6 +7,7 @@ import { projectRoot } from "../cluster/test-daemon.ts";
 import { buildTestImage } from "../images/test-image.ts";
 import { until } from "../until.ts";
 import type * as Interfaces from "./interfaces.ts";
+import { makeDepot, releasedStock, saveResolverState } from "./released-depot.ts";
 import { makeForum, releasedDisk } from "./released-forum.ts";
 import { makeLedger, readPast } from "./released-ledger.ts";
 import { floatingIp, makeWiki, wikiOn } from "./released-project.ts";
@@ -29,6 +30,7 @@ const { schema }: { schema: string } = await import(join(build, "dist/src/gen/sc
 writeFileSync(join(folder, "stored-fields.json"), JSON.stringify(storedFieldsOf(schema)));
 mkdirSync(releasedRepository);
 mkdirSync(releasedDisk);
+mkdirSync(releasedStock);
 const cluster = await TestCluster.create({ managers: 0, spares: 2, build });
 try {
   await runCommand("mount", ["--bind", releasedDisk, releasedDisk]);
@@ -37,6 +39,7 @@ try {
 } finally {
   await cluster.destroy();
   rmSync(releasedRepository, { recursive: true });
+  rmSync(releasedStock, { recursive: true });
   await runCommand("umount", [releasedDisk]);
   rmSync(releasedDisk, { recursive: true });
 }
@@ -59,6 +62,8 @@ async function make(manager: Daemon, worker: Daemon): Promise<void> {
   await makeClusterObjects(manager);
   await makeNodeObjects(worker);
   await makeStatefulService(manager, worker);
+  // Early, because the leader records repeated failures with a delay, and `readPast` must find them all.
+  await makeDepot(manager);
   writeFileSync(join(folder, "site-root.pem"), await makeSite(manager, releasedRepository));
   await makeWiki(wikiOn(manager));
   await makeForum(manager);
@@ -71,7 +76,9 @@ async function make(manager: Daemon, worker: Daemon): Promise<void> {
   });
   writeFileSync(join(folder, "past.json"), `${JSON.stringify(await readPast(manager))}\n`);
   const [backup, key] = [join(folder, "cluster.backup"), join(folder, "cluster.key")];
+  for (const file of [backup, key]) rmSync(file, { force: true }); // The command overwrites nothing.
   await skep(manager, "swarm", "backup", backup, "--key-file", key);
+  await saveResolverState(worker, join(folder, "resolver.json"));
   await worker.stop();
   await worker.host.die();
   await pack(worker, "worker");

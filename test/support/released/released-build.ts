@@ -12,6 +12,7 @@ import { runCommand, tryCommand } from "../../../src/base/command.ts";
 import { projectRoot } from "../cluster/test-daemon.ts";
 import { cachedFolder } from "../programs/cache-folder.ts";
 import { npmEnvironment } from "../programs/npm-environment.ts";
+import { releasedFolder } from "../testdata.ts";
 
 /** The commits of released versions. */
 export const releases = {
@@ -21,20 +22,32 @@ export const releases = {
   "0.4.0": "09fdd86e",
   "0.5.0": "cf816ad1",
   "0.6.0": "2afce078",
+  "0.7.0": "763b1fcc",
 } as const;
 
-/** The versions that tests can build. Those beyond `releases` have no fixtures in `test/released`. */
-const commits = { ...releases, "0.7.0": "763b1fcc" } as const;
-
 /** CI tests the upgrade from this one. */
-export const previousRelease = "0.6.0";
+export const previousRelease = "0.7.0";
+
+/** Scripts are recorded from 0.6.0 on. */
+export const versionsWithScripts = (Object.keys(releases) as (keyof typeof releases)[]).filter(
+  (version) => !isEarlier(version, "0.6.0"),
+);
+
+export function isEarlier(version: string, than: string): boolean {
+  return version.localeCompare(than, "en", { numeric: true }) < 0;
+}
+
+/** The file with a version's recorded script. */
+export function scriptFileOf(version: keyof typeof releases): string {
+  return join(releasedFolder, releases[version], "script.txt");
+}
 
 /**
  * The folder with a build of a released version, for `TestDaemon.build`. It is made from this repository's history,
  * with today's npm packages, and kept in the cache of the tests.
  */
-export async function releasedBuild(version: keyof typeof commits): Promise<string> {
-  const commit = commits[version];
+export async function releasedBuild(version: keyof typeof releases): Promise<string> {
+  const commit = releases[version];
   // Each version is a kind of its own, so that the cache never removes a build that another test is running.
   const built = await cachedFolder(`skep-${version}`, [commit, process.arch], async (folder) => {
     const archive = join(folder, "sources.tar");
