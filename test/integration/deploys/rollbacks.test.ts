@@ -72,7 +72,7 @@ describe("a stack in an incident", function () {
       assert.match(await project.skep(`service exec data_${service} env`), /^VERSION=2$/m);
   });
 
-  it("passes the release that differs only in a variable, and then says that none is left", async () => {
+  it("passes the release that differs only in a variable, and succeeds if none is left", async () => {
     const project = new DeployProject(cluster.first, "values", {});
     for (const version of ["1", "2"]) await deploy(project, { services: { web: server(version) } });
     await project.skep("env set LEVEL=debug");
@@ -80,7 +80,9 @@ describe("a stack in an incident", function () {
     assert.equal(await replicasAt("values_web", "1"), 1);
     assert.match(await project.skep("service exec values_web env"), /^LEVEL=debug$/m);
     await project.skep("env set LEVEL=warn");
-    assert.match(await project.skep("rollback --keep-variables", 1), /no good release before it/);
+    const tasks = await project.skep("stack ps -q");
+    assert.match(await project.skep("rollback --keep-variables"), /services already run what/);
+    assert.equal(await project.skep("stack ps -q"), tasks);
   });
 
   it("refuses to undo a rotation and scaling, and keeps them on request", async () => {

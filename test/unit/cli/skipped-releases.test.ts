@@ -22,19 +22,16 @@ const earlier = [release(3), release(2, { State: "failed" }), release(1)];
 
 table(
   "a rollback that would change nothing",
-  ([present, skipped]: [Partial<ReleaseJson>, Parameters<typeof releaseBefore>[2]]) =>
-    releaseBefore("shop", [release(4, present), ...earlier], skipped),
+  ([present, skipped]: [Partial<ReleaseJson>, Parameters<typeof releaseBefore>[1]]) =>
+    releaseBefore([release(4, present), ...earlier], skipped),
   {
     "goes on to the next good release": [[{}, { target: 3 }], 1],
-    "fails if none is left": [[{}, { target: 1 }], refused(/no good release before it/)],
+    "stops if none is left": [[{}, { target: 1 }], undefined],
     "fails if only a database's image differs": [
       [{}, { target: 3, skipsDowngrade: true }],
       refused(/--allow-downgrade/),
     ],
-    "fails if a deploy was undone by hand": [
-      [{ ByHand }, { target: 3 }],
-      refused(/changed by hand/),
-    ],
+    "stops if a deploy was undone by hand": [[{ ByHand }, { target: 3 }], undefined],
     "goes on if only variables were set since": [
       [{ ByHand, ChangedVariables: ["A"] }, { target: 3 }],
       1,

@@ -8,20 +8,24 @@ import { dryRunRollback } from "./rollback-run.ts";
 
 /**
  * Chooses the target release and which current settings to preserve. Without `--to`, skips releases that would change
- * nothing. Throws if no release is left, or if the guard refuses.
+ * nothing. If none is left, the plan only records the rollback. Throws if the guard refuses.
  */
 export async function planRollback(run: RollbackRun, to: number): Promise<RollbackPlan> {
   const { session, stack, releases, flags } = run;
-  const { plan, target, skipsDowngrade } = await planFor(run, to);
-  const { Release, Unchanged } = plan.dryRun;
-  if (flags.to !== undefined || (!Unchanged && changesText(Release, false) !== "")) return plan;
-  const earlier = releaseBefore(stack, releases, {
-    target,
-    skipsDowngrade,
-    isUnchanged: Unchanged,
-  });
-  session.warn(`a rollback to release ${target} would change nothing, so it goes further back`);
-  return await planRollback(run, earlier);
+  const first = await planFor(run, to);
+  for (let candidate = first; ; ) {
+    const { plan, target, skipsDowngrade } = candidate;
+    const { Release, Unchanged } = plan.dryRun;
+    if (flags.to !== undefined || (!Unchanged && changesText(Release, false) !== "")) return plan;
+    const earlier = releaseBefore(releases, { target, skipsDowngrade, isUnchanged: Unchanged });
+    if (earlier === undefined) break;
+    session.warn(`a rollback to release ${target} would change nothing, so it goes further back`);
+    candidate = await planFor(run, earlier);
+  }
+  session.warn(
+    `the services already run what a rollback to release ${first.target} would restore, so none of them changes; to see the releases, run "skep stack history ${stack}"`,
+  );
+  return first.plan;
 }
 
 interface SkippedRelease {
@@ -32,15 +36,14 @@ interface SkippedRelease {
   readonly isUnchanged?: boolean;
 }
 
-/** The release to try after one that would change nothing. Throws if the rollback must not go further back. */
+/**
+ * The release to try after one that would change nothing, or undefined if the rollback must not go further back. Throws
+ * if only a database's image differs, because the services then do not run what the release has.
+ */
 export function releaseBefore(
-  stack: string,
   releases: readonly ReleaseJson[],
   { target, skipsDowngrade, isUnchanged }: SkippedRelease,
-): number {
-  const noEffect = `a rollback to release ${target} would change nothing`;
-  const historyHint = `\`skep stack history ${stack}\` shows the releases, and --to chooses one`;
-  // In these two cases the user most likely means this release, and an earlier one would be a surprise.
+): number | undefined {
   if (skipsDowngrade)
     throw new Error(
       "the rollback would change nothing, because databases keep their images\nadd --allow-downgrade if the earlier image can read today's files",
@@ -50,16 +53,11 @@ export function releaseBefore(
     ({ State, Number: number, ChangedVariables }) =>
       State === "deployed" && number > target && !ChangedVariables,
   );
+  // The deploy was undone by hand. The user means this release, and an earlier one would be a surprise.
   if (!isUnchanged && undoesDeploy && manualChangesSinceDeploy(releases).length > 0)
-    throw new Error(`${noEffect}, because of what was changed by hand since\n${historyHint}`);
-  const earlier = releases.find(
-    ({ State, Number: number }) => State === "deployed" && number < target,
-  );
-  if (earlier === undefined)
-    throw new Error(
-      `${noEffect}, and stack ${stack} has no good release before it\n${historyHint}`,
-    );
-  return earlier.Number;
+    return undefined;
+  return releases.find(({ State, Number: number }) => State === "deployed" && number < target)
+    ?.Number;
 }
 
 async function planFor(run: RollbackRun, to: number) {
