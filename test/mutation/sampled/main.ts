@@ -1,8 +1,10 @@
 import { readFileSync } from "node:fs";
 import { relative } from "node:path";
 import { parseArgs } from "node:util";
-import { surveying } from "./probe.ts";
-import { cached, copy, digestOf, filesIn, type Mutant, makeProbedCopy } from "./probed-copy.ts";
+import { needsRoot } from "../../support/runner/requirements.ts";
+import { listTestFiles } from "../../support/runner/test-files.ts";
+import { type Change, surveying } from "./probe.ts";
+import { cached, copy, digestOf, type Mutant, makeProbedCopy } from "./probed-copy.ts";
 import { type Reach, Tester } from "./tester.ts";
 import { costOf, findCatcher, planAttempts } from "./verdict.ts";
 
@@ -13,7 +15,7 @@ const critical =
   /volume|backup|handover|expir|remov|prun|reap|retention|orchestrator|undo|stop|\/ca\/|membership|access|privilege|admi[st]|secret|assignment/;
 /** The tests of other code, which would only cost time. */
 const unrelated =
-  /unit\/(base|bench|builder|ca|client|dashboard|dns|docs|fuzz|image|local-networks|network|overlay|raft|rpc|runtime|store|support|tidy|cli\/(commands\/(bad-flags|removals)|dashboard)|api\/fields\/(completeness|label-readers|labels))[/.]/;
+  /^(unit\/(base|bench|builder|ca|client|dashboard|docs|fuzz|image|local-networks|network|raft\/(core|transport)|rpc|runtime|store|support|tidy|cli\/(commands\/(bad-flags|removals)|dashboard)|api\/fields\/(completeness|label-readers|labels))|contract\/(base|ca|check-machine|cli|daemon|http-proxy|image|log-(cursor|feed|search)|make-package|raft-transport|rpc))(\/|$)/;
 
 const { values } = parseArgs({
   options: {
@@ -21,6 +23,7 @@ const { values } = parseArgs({
     count: { type: "string", default: "100" },
     seconds: { type: "string", default: "60" },
     only: { type: "string", default: "" },
+    tests: { type: "string", default: "" },
     critical: { type: "boolean" },
     unreached: { type: "boolean" },
   },
@@ -45,19 +48,33 @@ else await tryMutants(draw());
 tester.stop();
 
 async function surveyTests(): Promise<Map<string, readonly Reach[]>> {
-  const units = filesIn("dist/test/unit", ".test.js").filter((path) => !unrelated.test(path));
+  const paths = [
+    ...listTestFiles()
+      .filter(isRelated)
+      .map((name) => `dist/test/${name}.test.js`),
+    "dist/test/mutation/sampled/first-seeds.js",
+  ].filter((path) => path.includes(values.tests));
+  if (paths.length === 0) throw new Error(`no path with tests contains "${values.tests}"`);
   const code = digestOf(JSON.stringify(all));
   const found = new Map<string, readonly Reach[]>();
-  for (const path of [...units, "dist/test/mutation/sampled/first-seeds.js"]) {
+  for (const path of paths) {
     const file = path.replace("dist", copy);
     const { failure, isLate, reaches } = await cached(code + readFileSync(file, "utf8"), () =>
       tester.run({ file, mutant: surveying }, 300_000),
     );
-    if (failure || isLate)
-      console.log(`${path} fails without a mutant: ${failure?.split("\n")[0] ?? "it hangs"}`);
+    if (failure || isLate) {
+      console.log(`${path} fails without a mutant: ${failure ?? "it gets no processor time"}`);
+      tester.stop();
+    }
     found.set(file, reaches);
   }
   return found;
+}
+
+/** The contract tests that need root use more of the machine than the sandbox offers. */
+function isRelated(name: string): boolean {
+  if (unrelated.test(name)) return false;
+  return name.startsWith("unit/") || (name.startsWith("contract/") && !needsRoot(name));
 }
 
 function draw(): Mutant[] {
@@ -88,14 +105,16 @@ async function tryMutants(drawn: readonly Mutant[]): Promise<void> {
       console.log(`caught   ${titleOf(mutant)} (${relative(copy, catcher)})`);
     }
   }
-  const dropped = (some: readonly Mutant[]) =>
-    some.filter(({ change }) => change !== "negated").length;
-  console.log(
-    `Seed ${values.seed}: the tests catch ${caught.length} of ${drawn.length} mutants, ` +
-      `and ${dropped(caught)} of the ${dropped(drawn)} that drop a condition.`,
-  );
+  const scoreOf = (...kinds: Change[]) =>
+    [caught, drawn]
+      .map((some) => some.filter(({ change }) => kinds.includes(change)).length)
+      .join(" of ");
+  console.log(`Seed ${values.seed}: the tests catch ${caught.length} of ${drawn.length} mutants.`);
+  console.log(`  dropped conditions: ${scoreOf("true", "false")}`);
+  console.log(`  negated conditions: ${scoreOf("negated")}`);
+  console.log(`  dropped awaits: ${scoreOf("not awaited")}`);
 }
 
-function titleOf({ file, line, condition, change }: Mutant): string {
-  return `${file}:${line}: \`${condition.slice(0, 100)}\` is ${change}`;
+function titleOf({ file, line, expression, change }: Mutant): string {
+  return `${file}:${line}: \`${expression.slice(0, 100)}\` is ${change}`;
 }

@@ -1,7 +1,7 @@
 import { Instrumenter } from "@stryker-mutator/instrumenter";
 import type { Change } from "./probe.ts";
 
-/** One change of one condition. `start` and `end` are offsets in its file. */
+/** One change of a condition, or of an awaited expression. `start` and `end` are offsets in its file. */
 export interface Mutation {
   readonly start: number;
   readonly end: number;
@@ -19,9 +19,9 @@ interface SyntaxNode {
   readonly type: string;
   readonly start: number;
   readonly end: number;
-  readonly async?: boolean;
   readonly operator?: string;
   readonly right?: SyntaxNode;
+  readonly argument?: SyntaxNode;
 }
 
 const mutators =
@@ -30,16 +30,18 @@ const mutators =
   StringLiteral UnaryOperator UpdateOperator`.split(/\s+/);
 const silent = { debug() {}, info() {}, warn() {}, isDebugEnabled: () => false };
 
-/** Each way to drop or negate a condition of a TypeScript file, outside classes and asynchronous functions. */
+/** Each way to drop or negate a condition of a TypeScript file, or to drop an `await`. */
 export async function mutationsOf(name: string, content: string): Promise<Mutation[]> {
   const found = new Map<string, Mutation>();
   const add = ({ start, end }: SyntaxNode, change: Change) =>
     found.set(`${start} ${end} ${change}`, { start, end, change });
   const nodes = new Map<string, SyntaxNode>();
-  const shouldIgnore = (given: unknown): string | undefined => {
+  const shouldIgnore = (given: unknown): undefined => {
     const path = given as Path;
-    const { node } = path;
-    if (node.async || node.type === "ClassBody") return "it is no decision";
+    const { node, parent } = path;
+    // The compiler already notices a promise in place of a result that is used.
+    if (node.type === "AwaitExpression" && parent.type === "ExpressionStatement" && node.argument)
+      add(node.argument, "not awaited");
     if (!isValue(node)) nodes.set(`${node.start} ${node.end}`, node);
     for (const change of furtherChanges(path)) add(node, change);
     return undefined;

@@ -3,15 +3,25 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync
 import { join, resolve } from "node:path";
 import { transform } from "esbuild";
 import { type Mutation, mutationsOf } from "./population.ts";
+import { changes } from "./probe.ts";
 
 export const copy = "dist/mutants";
-const folders = ["manager", "scheduler", "worker", "platform", "project"];
+const folders = [
+  "manager",
+  "scheduler",
+  "worker",
+  "platform",
+  "project",
+  "raft/storage",
+  "dns",
+  "overlay",
+];
 
 export interface Mutant extends Mutation {
   readonly id: number;
   readonly file: string;
   readonly line: number;
-  readonly condition: string;
+  readonly expression: string;
 }
 
 /** Copies the compiled code, with all mutants in it and switched off. Returns them. */
@@ -30,7 +40,7 @@ export async function makeProbedCopy(): Promise<Mutant[]> {
       id: all.length + at,
       file,
       line: text.slice(0, mutation.start).split("\n").length,
-      condition: text.slice(mutation.start, mutation.end).replace(/\s+/g, " "),
+      expression: text.slice(mutation.start, mutation.end).replace(/\s+/g, " "),
     }));
     all.push(...mutants);
     const probed = `import { probe as $probe } from ${probe};${withProbes(text, mutants)}`;
@@ -40,15 +50,13 @@ export async function makeProbedCopy(): Promise<Mutant[]> {
   return all;
 }
 
-/** Wraps each condition in a call of `$probe`. */
+/** Wraps each mutated expression in a call of `$probe`. */
 export function withProbes(text: string, mutants: readonly (Mutation & { id: number })[]): string {
   const inserts = new Map<number, string>();
-  const conditions = new Map(mutants.map((mutant) => [`${mutant.start} ${mutant.end}`, mutant]));
-  for (const { start, end } of [...conditions.values()].sort((a, b) => b.start - a.start)) {
+  const expressions = new Map(mutants.map((mutant) => [`${mutant.start} ${mutant.end}`, mutant]));
+  for (const { start, end } of [...expressions.values()].sort((a, b) => b.start - a.start)) {
     const own = mutants.filter((mutant) => mutant.start === start && mutant.end === end);
-    const ids = ["true", "false", "negated"].map(
-      (change) => own.find((one) => one.change === change)?.id ?? -1,
-    );
+    const ids = changes.map((change) => own.find((one) => one.change === change)?.id ?? -1);
     inserts.set(start, `${inserts.get(start) ?? ""}$probe(`);
     inserts.set(end, `${inserts.get(end) ?? ""}, ${ids.join(", ")})`);
   }
@@ -71,7 +79,7 @@ export function digestOf(text: string): string {
   return createHash("sha256").update(text).digest("hex");
 }
 
-export function filesIn(folder: string, ending: string): string[] {
+function filesIn(folder: string, ending: string): string[] {
   const paths = readdirSync(folder, { recursive: true, encoding: "utf8" });
   return paths.flatMap((path) => (path.endsWith(ending) ? join(folder, path) : [])).sort();
 }

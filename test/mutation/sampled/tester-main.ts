@@ -1,6 +1,7 @@
 import { resolve } from "node:path";
 import fc from "fast-check";
 import Mocha from "mocha";
+import "../../support/runner/fixed-environment.ts";
 import { activate, surveying, takeReached } from "./probe.ts";
 import type { Reach, Request, Result } from "./tester.ts";
 
@@ -14,6 +15,11 @@ Object.assign(Mocha.Runnable.prototype, {
 });
 fc.configureGlobal({ seed: 1, endOnFailure: true });
 let loads = 0;
+
+// As under mocha's own command, this fails the running test. A dropped `await` often shows in no other way.
+process.on("unhandledRejection", (reason) => {
+  throw reason;
+});
 
 process.on("message", async (request: Request) => {
   // If a test waits for something that nothing can bring about, the process now ends.
@@ -47,8 +53,8 @@ async function run({ file, mutant, tests }: Request): Promise<Result> {
       .run(done)
       .on("suite", () => begin(-1))
       .on("test", (test) => begin(all.indexOf(test)))
-      .on("fail", (test, error) => {
-        failure ??= `${test.fullTitle()}: ${error.message}`;
+      .on("fail", (test) => {
+        failure ??= test.fullTitle();
       });
   });
   begin(-1);

@@ -1,6 +1,6 @@
 import { type ChildProcess, fork } from "node:child_process";
-import { readFileSync } from "node:fs";
 import { copy } from "./probed-copy.ts";
+import { addSample, noUsage, sampleSession, verdictOf } from "./usage.ts";
 
 export interface Request {
   readonly file: string;
@@ -17,35 +17,48 @@ export interface Reach {
 }
 
 export interface Result {
+  /** The title of the first failed test, or why the tests were ended. */
   readonly failure?: string | undefined;
   /** The tests were given up by the wall clock, which proves nothing. */
   readonly isLate?: boolean;
+  /** The tests waited for a processor or a disk so long that one of their own deadlines may have passed. */
+  readonly wasStarved?: boolean;
   readonly reaches: readonly Reach[];
 }
+
+const sampleMs = 200;
+const starvedMinMs = 1_000;
 
 /** The process that runs tests in the probed copy. It is started again when needed. */
 export class Tester {
   #child: ChildProcess | undefined;
 
-  /** Tests that use more processor time than `limitMs` have failed. */
+  /** Tests that work and sleep for more than `limitMs` in all have failed. */
   run(request: Request, limitMs: number): Promise<Result> {
-    this.#child ??= fork(`${copy}/test/mutation/sampled/tester-main.js`, { stdio: "ignore" });
+    // Its own session and process group also contain the programs that the tests start.
+    this.#child ??= fork(`${copy}/test/mutation/sampled/tester-main.js`, {
+      stdio: "ignore",
+      detached: true,
+    });
     const child = this.#child;
-    const [startMs, usedMs] = [Date.now(), processorMs(child)];
+    let [sample, usage] = [sampleSession(child.pid), noUsage];
     return new Promise((resolve) => {
       const end = (result: Result): void => {
         clearInterval(watch);
         child.removeAllListeners("message").removeAllListeners("exit");
-        resolve(result);
+        resolve({ ...result, wasStarved: usage.starvedMs >= starvedMinMs });
       };
       const giveUp = (why: Omit<Result, "reaches">): void => {
         this.stop();
         end({ ...why, reaches: [] });
       };
       const watch = setInterval(() => {
-        if (processorMs(child) - usedMs > limitMs) giveUp({ failure: "an endless loop" });
-        else if (Date.now() - startMs > 4 * limitMs) giveUp({ isLate: true });
-      }, 500);
+        const previous = sample;
+        sample = sampleSession(child.pid);
+        usage = addSample(usage, previous, sample, sampleMs);
+        const verdict = verdictOf(usage, limitMs);
+        if (verdict !== undefined) giveUp(verdict);
+      }, sampleMs);
       const onExit = () => giveUp({ failure: "the tests never end, or end their process" });
       child.once("message", end).once("exit", onExit);
       child.send(request, (error) => error && onExit());
@@ -53,13 +66,12 @@ export class Tester {
   }
 
   stop(): void {
-    this.#child?.kill("SIGKILL");
+    const pid = this.#child?.pid;
     this.#child = undefined;
+    try {
+      if (pid !== undefined) process.kill(-pid, "SIGKILL");
+    } catch {
+      // The whole group has already ended.
+    }
   }
-}
-
-function processorMs({ pid, exitCode, signalCode }: ChildProcess): number {
-  if (exitCode !== null || signalCode !== null) return 0;
-  const [user, system] = readFileSync(`/proc/${pid}/stat`, "utf8").split(" ").slice(13);
-  return 10 * (Number(user) + Number(system));
 }
