@@ -8,6 +8,7 @@ import type {
 import { planLaunch } from "../../../src/worker/containers/plan-launch.ts";
 import type { StandaloneRuntime } from "../../../src/worker/containers/prepare-run.ts";
 import { StandaloneContainer } from "../../../src/worker/containers/standalone-container.ts";
+import type { StandaloneDeps } from "../../../src/worker/containers/standalone-deps.ts";
 import {
   neverRun,
   type RunState,
@@ -219,7 +220,7 @@ export function aStandalone(record: StandaloneRecord, clock: FakeClock) {
   const unused = (): never => {
     throw new Error("no networks here");
   };
-  const container = new StandaloneContainer(record, {
+  const deps: StandaloneDeps = {
     runtime,
     clock,
     log: silentLogger,
@@ -247,10 +248,11 @@ export function aStandalone(record: StandaloneRecord, clock: FakeClock) {
     onEvent: (action, _record, extra = {}) =>
       void events.push([action, ...Object.values(extra)].join(" ")),
     onRemoved: () => {},
-  });
+  };
+  const container = new StandaloneContainer(record, deps);
   /** Resolves when all pending operations are complete. */
   const settled = async (): Promise<void> => {
     for (let turns = 0; turns < 3; turns += 1) await container.exclusively(async () => {});
   };
-  return { container, runtime, events, saved, closed, settled };
+  return { container, deps, runtime, events, saved, closed, settled };
 }

@@ -1,5 +1,6 @@
 import { must } from "../../../../src/base/assert.ts";
 import type { NetworkInput } from "../../../../src/gen/skep/Network.ts";
+import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
 import { networkReaper } from "../../../../src/manager/control/network-reaper.ts";
 import { removeNetwork, writeNewNetwork } from "../../../../src/manager/control/networks.ts";
 import { aNetwork, aService, aTask } from "../../../support/fakes/builders.ts";
@@ -58,5 +59,44 @@ table(
     "may join plain networks": [{}, accepted],
     "may follow a removed one": [{ spec: { ingress: true }, pendingDelete: true }, accepted],
     "may not be the second": [{ spec: { ingress: true } }, refused(/already present/)],
+  },
+);
+
+table(
+  "what is left of a network when its removal has been accepted",
+  (task: TaskInput[]) => {
+    const tx = stateWith({ network: [aNetwork()], task });
+    removeNetwork(tx, "backend");
+    return [...tx.all("network")].map(({ pendingDelete }) => ({ pendingDelete }));
+  },
+  {
+    "a marked network, while a task on it is still stopping": [
+      [{ ...member, desiredState: "REMOVE" }],
+      [{ pendingDelete: true }],
+    ],
+    "nothing, if that task has ended": [[aTask({ ...member, status: { state: "SHUTDOWN" } })], []],
+    "nothing, if the task is on another network": [
+      [aTask({ networks: [{ networkId: "network2" }] })],
+      [],
+    ],
+  },
+);
+
+table(
+  "the removal of a network",
+  (given: State) => removeNetwork(stateWith({ network: [aNetwork()], ...given }), "backend"),
+  {
+    "is refused while a service uses it": [
+      { service: [aService({ spec: { task: { networks: [{ target: "network1" }] } } })] },
+      refused(/in use by service/),
+    ],
+    "is refused while a standalone container uses it": [
+      {
+        task: [
+          aTask({ serviceId: "", spec: { attachment: {}, networks: [{ target: "network1" }] } }),
+        ],
+      },
+      refused(/in use by task/),
+    ],
   },
 );

@@ -18,7 +18,11 @@ const passIntervalMs = 15_000;
 const shortPassMs = 3_000;
 const syncMsMax = 60_000;
 
+/** The work on the copy's disk, which needs root. */
+const diskSteps = { runPass, verifyMove, syncFileSystemOf };
+
 export interface ReceiveMoveDeps {
+  readonly diskSteps?: typeof diskSteps;
   readonly taskImages: Pick<TaskImages, "obtain">;
   /** Opens the connection of one stage. */
   readonly openPeers: () => Pick<ChannelPool, "unary" | "serverStream" | "upload" | "stop">;
@@ -52,20 +56,20 @@ export async function receiveMove(
   deps: ReceiveMoveDeps,
 ): Promise<void> {
   const { command, receive, folder, workFolder, onProgress, signal } = incoming;
-  const { clock, random } = deps;
+  const { clock, random, diskSteps: disk = diskSteps } = deps;
   const retryOptions = { stage: receive.stage, signal, clock };
   const peers = deps.openPeers();
   const from = remoteSender(sourceOf(command, receive), { peers, clock, random });
   const pass = { from, to: folder, workFolder, onProgress, signal, clock };
   // Flushing during the copying stage leaves less to flush while the service is down.
-  const sync = () => syncFileSystemOf(folder);
-  const livePass = () => runPass({ ...pass, isLive: true }).then(sync);
+  const sync = () => disk.syncFileSystemOf(folder);
+  const livePass = () => disk.runPass({ ...pass, isLive: true }).then(sync);
   try {
     if (receive.stage === "STAGE_FINAL") {
-      await retryWithinStage(retryOptions, () => runPass({ ...pass, isLive: false }));
+      await retryWithinStage(retryOptions, () => disk.runPass({ ...pass, isLive: false }));
       const synced = sync();
       synced.catch(() => {}); // It runs during the verification, and is awaited afterwards.
-      await retryWithinStage(retryOptions, () => verifyMove(incoming, { ...deps, peers }));
+      await retryWithinStage(retryOptions, () => disk.verifyMove(incoming, { ...deps, peers }));
       return await withDeadline(clock, syncMsMax, "writing the copy to disk", synced);
     }
     await obtainImages(receive, signal, deps);
