@@ -3,7 +3,7 @@ import { mkdir, open, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
-import { renameDurably } from "../base/atomic-file.ts";
+import { makeFolderDurably, renameDurably } from "../base/atomic-file.ts";
 import { ClusterError, errnoCode, isClusterError } from "../base/errors.ts";
 import { isMissing } from "../base/exists.ts";
 import { streamChunkBytes } from "../base/young-garbage.ts";
@@ -42,7 +42,7 @@ export class ContentStore {
   /** Creates the folders, and removes incomplete files of a previous process. */
   async open(): Promise<void> {
     await rm(this.#temporary, { recursive: true, force: true });
-    await mkdir(this.#blobs, { recursive: true, mode: 0o700 });
+    await makeFolderDurably(this.#blobs, 0o700);
     await mkdir(this.#temporary, { recursive: true, mode: 0o700 });
     await this.#outlines.open();
     for (const marks of Object.values(this.damaged)) await marks.open();

@@ -1,7 +1,7 @@
-import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { Readable } from "node:stream";
 import { goArchitecture } from "../base/architectures.ts";
+import { makeFolderDurably } from "../base/atomic-file.ts";
 import type { Clock } from "../base/clock.ts";
 import { defined } from "../base/defined.ts";
 import { ClusterError, invalidArgument } from "../base/errors.ts";
@@ -104,7 +104,7 @@ export class ImageStore {
 
   /** Reads the stored images. Drops those with missing content. Throws DATA_LOSS when the index is damaged. */
   static async open(options: ImageStoreOptions): Promise<ImageStore> {
-    await mkdir(options.root, { recursive: true, mode: 0o711 });
+    await makeFolderDurably(options.root, 0o711);
     const store = new ImageStore(options);
     await store.#content.open();
     await store.#layers.open();

@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { finished } from "node:stream/promises";
 import { CoalescedRun } from "../base/async/coalesced-run.ts";
 import { KeyedMutex } from "../base/async/keyed-mutex.ts";
-import { syncFolder } from "../base/atomic-file.ts";
+import { makeFolderDurably, syncFolder } from "../base/atomic-file.ts";
 import { defined } from "../base/defined.ts";
 import { ClusterError, isClusterError } from "../base/errors.ts";
 import { isMissing } from "../base/exists.ts";
@@ -48,7 +48,7 @@ export class LayerStore {
   }
 
   async open(): Promise<void> {
-    await mkdir(this.#folder, { recursive: true, mode: 0o711 });
+    await makeFolderDurably(this.#folder, 0o711);
     for (const name of await readdir(this.#folder)) {
       if (name.startsWith("tmp")) await removeFolder(join(this.#folder, name));
     }

@@ -1,8 +1,8 @@
 import { createPrivateKey, type KeyObject, sign, verify, type X509Certificate } from "node:crypto";
-import { mkdir, readFile, rm } from "node:fs/promises";
+import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { must } from "../../base/assert.ts";
-import { renameDurably, writeFileAtomic } from "../../base/atomic-file.ts";
+import { makeFolderDurably, renameDurably, writeFileAtomic } from "../../base/atomic-file.ts";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
 import { parsePeerSubject } from "../../rpc/roles.ts";
@@ -39,7 +39,7 @@ export class KeyFile {
     identity: Pick<TlsIdentity, "certificatePem" | "privateKeyPem" | "rootCaPem">,
     passphrase = "",
   ): Promise<void> {
-    await mkdir(this.#folder, { recursive: true, mode: 0o700 });
+    await makeFolderDurably(this.#folder, 0o700);
     const keyPem = withPassphrase(identity.privateKeyPem, passphrase);
     await writeFileAtomic(this.#path(rootName), identity.rootCaPem, 0o600);
     const isNewKey = !(await this.#hasCertificateOf(identity.privateKeyPem));

@@ -1,7 +1,8 @@
+import { existsSync } from "node:fs";
 import { access, stat, unlink } from "node:fs/promises";
 import type { Command } from "commander";
 import { backupKeyHeader } from "../../api/wire/swarm-backup.ts";
-import { writeFileAtomic } from "../../base/atomic-file.ts";
+import { removeDurably, writeFileAtomic } from "../../base/atomic-file.ts";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 import { checkFlagFile } from "../input/flag-file.ts";
 import type { OpenSession, Session } from "../session.ts";
@@ -38,6 +39,8 @@ export async function backup(
   try {
     await writeFileAtomic(file, response, 0o600);
   } catch (error) {
+    // The backup is in place if only the sync of its folder has failed. It must not stay without its key.
+    if (existsSync(file)) await removeDurably(file);
     if (options.keyFile !== undefined) await unlink(options.keyFile);
     throw error;
   }

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
-import { mkdir, realpath, stat } from "node:fs/promises";
+import { realpath, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { writeFileAtomic } from "../../base/atomic-file.ts";
+import { makeFolderDurably, writeFileAtomic } from "../../base/atomic-file.ts";
 import { defaultSocket } from "../../base/default-socket.ts";
 import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
 import { parseJsonRecord } from "../../base/json-record.ts";
@@ -53,7 +53,7 @@ export function readContexts(path: string): Contexts {
 }
 
 export async function writeContexts(path: string, contexts: Contexts): Promise<void> {
-  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+  await makeFolderDurably(dirname(path), 0o700);
   await writeFileAtomic(path, `${JSON.stringify(contexts, null, 2)}\n`, 0o600);
 }
 

@@ -1,7 +1,7 @@
-import { mkdir, readFile, realpath } from "node:fs/promises";
+import { readFile, realpath } from "node:fs/promises";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
-import { writeFileAtomic } from "../../base/atomic-file.ts";
+import { makeFolderDurably, writeFileAtomic } from "../../base/atomic-file.ts";
 import { defined } from "../../base/defined.ts";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 import { tryJson } from "../../base/json-field.ts";
@@ -135,7 +135,7 @@ async function readConfig(): Promise<DockerConfig> {
 async function writeConfig(config: DockerConfig): Promise<void> {
   // Write through a symlink instead of replacing it.
   const path = await realpath(dockerConfigPath()).catch(dockerConfigPath);
-  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+  await makeFolderDurably(dirname(path), 0o700);
   await writeFileAtomic(path, `${JSON.stringify(config, null, "\t")}\n`, 0o600);
 }
 

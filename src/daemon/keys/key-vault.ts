@@ -1,8 +1,9 @@
-import { readFile, rm } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { must } from "../../base/assert.ts";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
-import { writeFileAtomic } from "../../base/atomic-file.ts";
+import { removeDurably, writeFileAtomic } from "../../base/atomic-file.ts";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 import type { Random } from "../../base/random.ts";
 import { KeyFile } from "../../ca/node/key-file.ts";
@@ -252,7 +253,8 @@ export class KeyVault {
    */
   async becomeWorker(): Promise<void> {
     await this.#mutex.run("", async () => {
-      await rm(this.#path, { force: true });
+      // If the keys came back after a power cut, a manager that rejoins would take its log for lost.
+      if (existsSync(this.#path)) await removeDurably(this.#path);
       if (await this.#keyFile.isLocked()) {
         await this.#keyFile.relock([this.#unlockKey, this.#previousUnlockKey], "");
       }

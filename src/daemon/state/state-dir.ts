@@ -2,7 +2,12 @@ import { existsSync } from "node:fs";
 import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
-import { makeFolderDurably, setMarker, writeFileAtomic } from "../../base/atomic-file.ts";
+import {
+  makeFolderDurably,
+  setMarker,
+  syncFolder,
+  writeFileAtomic,
+} from "../../base/atomic-file.ts";
 import { errnoCode, failedPrecondition } from "../../base/errors.ts";
 import { dockerSwarmConflict } from "../config/foreign-folders.ts";
 import {
@@ -112,7 +117,9 @@ export class StateDir {
   /** Deletes the Raft log of a manager that became a worker. */
   async clearRaft(): Promise<void> {
     this.checkNoDockerSwarm();
+    if (!existsSync(this.raft)) return;
     await remove(this.raft);
+    await syncFolder(this.swarm); // The log must be gone before its keys are.
   }
 
   /** Deletes the history of a manager that became a worker. */
@@ -133,6 +140,7 @@ export class StateDir {
       if (path !== this.#leavingMarker) await remove(path);
     }
     await remove(this.reserve);
+    await syncFolder(this.swarm); // The marker must outlast the files.
     await setMarker(this.#leavingMarker, false);
   }
 

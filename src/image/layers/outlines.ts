@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
-import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
+import { open, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { makeFolderDurably } from "../../base/atomic-file.ts";
 import { ClusterError, errnoCode, errorMessage, isClusterError } from "../../base/errors.ts";
 import { isMissing } from "../../base/exists.ts";
 import type { LayerThread } from "./layer-thread.ts";
@@ -35,7 +36,7 @@ export class Outlines {
 
   async open(): Promise<void> {
     const folder = join(this.#root, "outlines");
-    await mkdir(folder, { recursive: true, mode: 0o700 });
+    await makeFolderDurably(folder, 0o700);
     for (const name of await readdir(folder)) {
       const digest = `sha256:${name}`;
       // An earlier version may have removed the layer.

@@ -1,6 +1,6 @@
-import { type FileHandle, mkdir, open, readdir, rename, unlink } from "node:fs/promises";
+import { type FileHandle, open, readdir, rename, unlink } from "node:fs/promises";
 import { join } from "node:path";
-import { syncFolder } from "../../base/atomic-file.ts";
+import { makeFolderDurably, syncFolder } from "../../base/atomic-file.ts";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Cipher } from "./cipher.ts";
@@ -39,7 +39,7 @@ export class FileSnapshotStore implements SnapshotStore {
     folder: string,
     { cipher, log }: { readonly cipher: Cipher; readonly log: Logger },
   ): Promise<FileSnapshotStore> {
-    await mkdir(folder, { recursive: true, mode: 0o700 });
+    await makeFolderDurably(folder, 0o700);
     const store = new FileSnapshotStore(folder, cipher, log.child({ module: "snapshot-store" }));
     for (const name of await readdir(folder)) {
       if (name.endsWith(".tmp")) await unlink(join(folder, name));

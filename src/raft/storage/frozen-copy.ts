@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { link, mkdir, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { syncFolder } from "../../base/atomic-file.ts";
 import { damaged } from "./codec.ts";
 
 /**
@@ -44,6 +45,7 @@ export class FrozenCopy {
     for (const name of names) {
       if (name !== "LOCK") await link(join(this.#folder, name), join(this.#copy, name));
     }
+    await syncFolder(this.#copy); // Otherwise `restore` could replace the database with a part of it.
     await mkdir(join(this.#copy, "complete"));
   }
 

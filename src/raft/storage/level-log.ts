@@ -12,7 +12,7 @@ import {
   metaKey,
 } from "./codec.ts";
 import type { HighWaterMark } from "./high-water.ts";
-import { openLog } from "./log-opener.ts";
+import { type LogOptions, openLog } from "./log-opener.ts";
 import type { LogContents } from "./log-reader.ts";
 import type { LoadedLog, LogWrite, RaftStorage } from "./raft-storage.ts";
 import type { Operation } from "./segment-record.ts";
@@ -83,8 +83,8 @@ export class LevelLog implements RaftStorage {
    * with an older key are rekeyed with the newest. Throws DATA_LOSS when acknowledged data is missing or altered, and
    * FAILED_PRECONDITION when the log is in use or has a newer format.
    */
-  static async open(folder: string, options: { readonly cipher: Cipher }): Promise<LevelLog> {
-    return new LevelLog(await openLog(folder, options.cipher), options.cipher);
+  static async open(folder: string, options: LogOptions): Promise<LevelLog> {
+    return new LevelLog(await openLog(folder, options), options.cipher);
   }
 
   load(): LoadedLog {

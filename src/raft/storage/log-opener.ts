@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
-import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { Level } from "level";
+import { makeFolderDurably, syncFolder } from "../../base/atomic-file.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
 import { findDamagedTable, resetUnfinishedDatabase } from "../../base/leveldb-tables.ts";
 import type { Entry } from "../core/types.ts";
@@ -25,10 +25,14 @@ import { type LogContents, type LogDatabase, lastPlainKey, readLog } from "./log
 import { isRekeyed } from "./rekeyed.ts";
 import { segmentPaths } from "./segment.ts";
 import { systemFiles } from "./segment-files.ts";
-import { WriteAhead } from "./write-ahead.ts";
+import { WriteAhead, type WriteAheadOptions } from "./write-ahead.ts";
 
 /** Maximum bytes of entries in one record when a log is rekeyed. Larger records are not split. */
 const recordBytesMax = 256 * 1024;
+
+export interface LogOptions extends Pick<WriteAheadOptions, "segmentBytes"> {
+  readonly cipher: Cipher;
+}
 
 export interface OpenedLog {
   readonly db: WriteAhead;
@@ -41,8 +45,9 @@ export interface OpenedLog {
 /**
  * Opens and checks the log, and converts it to the newest format and key. Throws the errors that `LevelLog.open` names.
  */
-export async function openLog(folder: string, cipher: Cipher): Promise<OpenedLog> {
-  await mkdir(folder, { recursive: true, mode: 0o700 });
+export async function openLog(folder: string, options: LogOptions): Promise<OpenedLog> {
+  const { cipher } = options;
+  await makeFolderDurably(folder, 0o700);
   const format = await readLogFormat(folder);
   const markPath = join(folder, "high-water");
   // If files are missing from an existing log, it must not be treated as a new one, because LevelDB would delete the
@@ -54,6 +59,8 @@ export async function openLog(folder: string, cipher: Cipher): Promise<OpenedLog
   try {
     const database = await openDatabase(folder, mayBeNew);
     db = database;
+    // The format file says that the database exists. LevelDB syncs neither the name of its folder nor that of CURRENT.
+    if (mayBeNew) for (const path of [join(folder, "log"), folder]) await syncFolder(path);
     await fromSegments(folder, database, cipher);
     const mayBePlain = format === "plain" || format === "mixed";
     const read = await readLog(database, { highWater, cipher, mayBePlain });
@@ -62,7 +69,7 @@ export async function openLog(folder: string, cipher: Cipher): Promise<OpenedLog
     const firstKept = contents.batches[0] ?? contents.meta.truncatedIndex + 1;
     await database.clear({ gte: batchKey(0), lt: batchKey(firstKept) });
     await frozen.drop();
-    const ahead = await WriteAhead.open(folder, database);
+    const ahead = await WriteAhead.open(folder, database, options);
     db = ahead;
     return {
       db: ahead,

@@ -1,8 +1,8 @@
 import { randomUUID } from "node:crypto";
-import { mkdir, readdir, readFile } from "node:fs/promises";
+import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { CoalescedRun } from "../../base/async/coalesced-run.ts";
-import { writeFileAtomic } from "../../base/atomic-file.ts";
+import { makeFolderDurably, writeFileAtomic } from "../../base/atomic-file.ts";
 import { runCommand } from "../../base/command.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
@@ -43,7 +43,7 @@ export class Trash {
     const text = (await ifPresent(readFile(this.#idsFile, "utf8"))) ?? "";
     this.#removedIds = text.split("\n").filter(isCopyId);
     // Create the folder early, since that is impossible once the disk is full. On failure, the first deletion retries.
-    await mkdir(this.#folder, { recursive: true, mode: 0o700 }).catch(() => {});
+    await makeFolderDurably(this.#folder, 0o700).catch(() => {});
     for (const entry of (await ifPresent(readdir(this.#folder))) ?? []) this.#delete(entry);
   }
 

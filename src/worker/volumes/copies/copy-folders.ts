@@ -3,7 +3,7 @@ import { mkdir, readdir, stat, utimes } from "node:fs/promises";
 import { join } from "node:path";
 import { managedPathIn } from "../../../api/syntax/managed-volume.ts";
 import { deviceLocationOf } from "../../../api/syntax/storage-path.ts";
-import { setMarker, syncFolder } from "../../../base/atomic-file.ts";
+import { makeFolderDurably, setMarker, syncFolder } from "../../../base/atomic-file.ts";
 import { isDiskFailure } from "../../../base/errors.ts";
 import { bytesToBase36 } from "../../../base/ids.ts";
 import { syncFileSystemOf } from "../../../base/kernel/sync-file-system.ts";
@@ -52,7 +52,7 @@ export class CopyFolders {
   /** The ids of the incoming and set-aside copies. Deletes folders whose creation was interrupted. */
   async openInactive(): Promise<string[]> {
     // Create the folder early, since that is impossible once the disk is full. On failure, the first copy retries.
-    await mkdir(this.#inactiveFolder, { recursive: true, mode: 0o700 }).catch(() => {});
+    await makeFolderDurably(this.#inactiveFolder, 0o700).catch(() => {});
     const ids = ((await ifPresent(readdir(this.#inactiveFolder))) ?? []).filter(isCopyId);
     for (const id of ids) {
       const folder = join(this.#inactiveFolder, id);
@@ -127,7 +127,7 @@ export class CopyFolders {
     await checkNotDockerVolume(join(this.#root, name));
     const folder = join(this.#inactiveFolder, id);
     const mountpoint = join(folder, "_data");
-    await mkdir(this.#inactiveFolder, { recursive: true, mode: 0o700 });
+    await makeFolderDurably(this.#inactiveFolder, 0o700);
     await mkdir(folder, { recursive: true, mode: 0o755 });
     // Write the marker first, because a record without it denotes a complete copy.
     await setMarker(join(folder, "incoming"), true);

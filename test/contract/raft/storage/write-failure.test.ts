@@ -167,7 +167,7 @@ async function failingLog(
   point: Point,
   code: string,
 ): Promise<LevelLog> {
-  const { db, mark, contents } = await openLog(path, cipher);
+  const { db, mark, contents } = await openLog(path, { cipher });
   let count = -1;
   const fail = (): never => {
     throw Object.assign(new Error(`${code}: injected`), { code });
@@ -197,7 +197,7 @@ async function failingLog(
 }
 
 async function writesOf(path: string): Promise<number> {
-  const { db, mark, contents } = await openLog(path, cipher);
+  const { db, mark, contents } = await openLog(path, { cipher });
   let count = 0;
   const counting = {
     async batch(...args: Parameters<LevelLogBatch>) {
