@@ -1,4 +1,5 @@
 import {
+  existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -33,6 +34,18 @@ export function writeFiles(folder: string, files: Readonly<Record<string, string
     writeFileSync(join(folder, path), text);
   }
   return folder;
+}
+
+/** The texts below a folder by their paths, without the temporary files of atomic writes. A missing folder has none. */
+export function readFiles(folder: string): Record<string, string> {
+  const paths = existsSync(folder)
+    ? readdirSync(folder, { recursive: true, encoding: "utf8" })
+    : [];
+  return Object.fromEntries(
+    paths
+      .filter((path) => !/\.tmp\d+-\d+$/.test(path) && statSync(join(folder, path)).isFile())
+      .map((path) => [path, readFileSync(join(folder, path), "utf8")]),
+  );
 }
 
 /** The content of all files below a folder, to search it. */

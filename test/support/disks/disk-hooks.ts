@@ -16,7 +16,7 @@ export interface DiskCall {
 
 /** Decides when the calls run, and whether they fail. */
 export interface DiskDriver {
-  owns(path: unknown): path is string;
+  owns(path: string): boolean;
   run<T>(call: DiskCall, perform: () => Promise<T>): Promise<T>;
   runSync<T>(call: DiskCall, perform: () => T): T;
 }
@@ -38,6 +38,12 @@ const syncCalls = ["fsync", "fdatasync"];
 export function hookDisk(driver: DiskDriver): () => void {
   const restorers: (() => void)[] = [];
   const files = new Map<number, { path: string; inode: number; isDataSync: boolean }>();
+
+  /** Undefined unless the driver owns the path. */
+  function ownPath(given: unknown): string | undefined {
+    const path = String(given).replace(/^\/proc\/self\/fd\/\d+/, (link) => fs.readlinkSync(link));
+    return driver.owns(path) ? path : undefined;
+  }
 
   function wrap(target: object, name: string, wrapper: Wrapper): void {
     const real: Call = Reflect.get(target, name);
@@ -69,9 +75,11 @@ export function hookDisk(driver: DiskDriver): () => void {
     });
   }
 
+  /** Undefined also if the call changes nothing. */
   function pathCall(name: string, args: Parameters<Call>): DiskCall | undefined {
-    const path = args[namingCalls.includes(name) ? 1 : 0];
-    if (!driver.owns(path)) return undefined;
+    const path = ownPath(args[namingCalls.includes(name) ? 1 : 0]);
+    if (path === undefined) return undefined;
+    if (name === "mkdir" ? isFolder(path) : name === "rm" && isMissing(path)) return undefined;
     const record = (cache: PageCache): void => {
       if (name === "writeFile" && !args[2]?.flag?.startsWith("a")) cache.noteTruncation(path);
       if (args[2]?.flush === true) cache.sync(fs.statSync(path).ino);
@@ -133,14 +141,14 @@ export function hookDisk(driver: DiskDriver): () => void {
     wrapForms(name, (args) => fileCall(name, args));
 
   wrap(fs, "openSync", (real, args) => {
-    const [path, flags] = args;
-    if (!driver.owns(path)) return real(...args);
+    const [path, flags] = [ownPath(args[0]), args[1]];
+    if (path === undefined) return real(...args);
     const call = openCall(path, flags);
     return noteOpen(call ? driver.runSync(call, () => real(...args)) : real(...args), path, flags);
   });
   wrap(fs, "open", (real, args) => {
-    const [path, flags] = args;
-    if (!driver.owns(path)) return real(...args);
+    const [path, flags] = [ownPath(args[0]), args[1]];
+    if (path === undefined) return real(...args);
     const done: Call = args.at(-1);
     const perform = () =>
       new Promise<number>((resolve, reject) => {
@@ -152,8 +160,8 @@ export function hookDisk(driver: DiskDriver): () => void {
     return undefined;
   });
   wrap(fs.promises, "open", async (real, args) => {
-    const [path, flags] = args;
-    if (!driver.owns(path)) return await real(...args);
+    const [path, flags] = [ownPath(args[0]), args[1]];
+    if (path === undefined) return await real(...args);
     const handle: FileHandle = await open(path, flags, () => real(...args));
     noteOpen(handle.fd, path, flags);
     for (const name of ["write", "writev", "writeFile", "truncate", "sync", "datasync"]) {
@@ -200,6 +208,10 @@ export function hookDisk(driver: DiskDriver): () => void {
     for (const restore of restorers) restore();
     syncBuiltinESMExports();
   };
+}
+
+function isMissing(path: string): boolean {
+  return fs.lstatSync(path, { throwIfNoEntry: false }) === undefined;
 }
 
 function isFolder(path: string): boolean {

@@ -8,14 +8,23 @@ import { type DiskImage, imageKey } from "./page-cache.ts";
 export interface DurableChange {
   /** Writes the old state, which counts as synced. */
   readonly given?: (folder: string) => unknown;
-  /** Resolving is its last acknowledgement. It calls `acknowledge` for each earlier one. */
-  readonly change: (folder: string, acknowledge: () => void) => Promise<unknown>;
+  /**
+   * Resolving is its last acknowledgement. It calls `acknowledge` for each earlier one. It may run steps that another
+   * test covers within `unobserved`, which saves time.
+   */
+  readonly change: (
+    folder: string,
+    acknowledge: () => void,
+    unobserved: FakeDisk["unobserved"],
+  ) => Promise<unknown>;
   /** Reads the state as a restarted program does. */
   readonly read: (folder: string) => unknown;
   /** What `read` returns before the change, and after each acknowledgement. */
   readonly states: readonly [unknown, ...unknown[]];
   /** What `read` may also return until the last acknowledgement. */
   readonly between?: readonly unknown[];
+  /** Steps that never fail in the test, because the program ignores their failure on purpose. */
+  readonly spares?: RegExp;
 }
 
 interface Cut {
@@ -38,13 +47,12 @@ export function durableChanges(title: string, rows: Readonly<Record<string, Dura
 export async function assertDurable(row: DurableChange): Promise<void> {
   const disk = new FakeDisk();
   try {
-    await row.given?.(disk.root);
-    await disk.idle();
+    await disk.unobserved(() => row.given?.(disk.root));
     const start = must(disk.images().get("everything"), "the old state");
     const cuts = new Map<string, Cut>();
-    const stepCount = await recordCuts(disk, row, { start, cuts, failing: undefined });
-    for (let failing = 0; failing < stepCount; failing += 1)
-      await recordCuts(disk, row, { start, cuts, failing });
+    const steps = await recordCuts(disk, row, { start, cuts, failing: undefined });
+    for (const [failing, step] of steps.entries())
+      if (!row.spares?.test(step)) await recordCuts(disk, row, { start, cuts, failing });
     const results = new Map<string, unknown>();
     for (const cut of cuts.values()) {
       const key = imageKey(cut.image);
@@ -56,12 +64,12 @@ export async function assertDurable(row: DurableChange): Promise<void> {
   }
 }
 
-/** Returns the number of steps. */
+/** Returns the steps. */
 async function recordCuts(
   disk: FakeDisk,
   { change, states }: DurableChange,
   run: { start: DiskImage; cuts: Map<string, Cut>; failing: number | undefined },
-): Promise<number> {
+): Promise<string[]> {
   const { start, cuts, failing } = run;
   let acknowledged = 0;
   const record = (): void => {
@@ -83,7 +91,7 @@ async function recordCuts(
   disk.onStep = record;
   record();
   try {
-    await change(disk.root, () => acknowledge(acknowledged + 1));
+    await change(disk.root, () => acknowledge(acknowledged + 1), disk.unobserved.bind(disk));
     acknowledge(states.length - 1);
   } catch (error) {
     if (failing === undefined) throw error;
@@ -91,13 +99,13 @@ async function recordCuts(
   await disk.idle();
   disk.failsAt = () => false;
   disk.onStep = () => {};
-  return disk.steps.length;
+  return disk.steps;
 }
 
 async function readAfter(disk: FakeDisk, { read }: DurableChange, cut: Cut): Promise<unknown> {
   disk.cutPower(cut.image);
   try {
-    return await disk.unobserved(async () => await read(disk.root));
+    return await disk.unobserved(() => read(disk.root));
   } catch (error) {
     assert.fail(`a power cut leaves an unreadable state (${error}); ${cut.description}`);
   }

@@ -28,16 +28,15 @@ export class FakeDisk {
   #cache = new PageCache(this.root);
   readonly #unhook: () => void;
   readonly #waiting: (() => Promise<void>)[] = [];
+  #isObserving = true;
   #draining: Promise<void> | undefined;
   /** Set within a step, whose own calls are not steps. */
   readonly #inStep = new AsyncLocalStorage<true>();
 
   constructor() {
     this.#unhook = hookDisk({
-      owns: (path): path is string =>
-        typeof path === "string" &&
-        `${path}/`.startsWith(`${this.root}/`) &&
-        this.#inStep.getStore() === undefined,
+      owns: (path) =>
+        `${path}/`.startsWith(`${this.root}/`) && this.#inStep.getStore() === undefined,
       run: (call, perform) => this.#run(call, perform),
       runSync: (call, perform) => this.#runSync(call, perform),
     });
@@ -63,9 +62,15 @@ export class FakeDisk {
     this.#inStep.run(true, () => this.#cache.syncAll());
   }
 
-  /** Runs work whose writes are not steps, and whose syncs are not recorded. */
-  unobserved<T>(work: () => Promise<T>): Promise<T> {
-    return this.#inStep.run(true, work);
+  /** Runs work whose writes are not steps. Afterwards, everything counts as synced. */
+  async unobserved<T>(work: () => T): Promise<Awaited<T>> {
+    this.#isObserving = false;
+    try {
+      return await work();
+    } finally {
+      this.#isObserving = true;
+      this.syncAll();
+    }
   }
 
   /** Resolves when no step is waiting. */
@@ -81,6 +86,7 @@ export class FakeDisk {
   }
 
   #run<T>(call: DiskCall, perform: () => Promise<T>): Promise<T> {
+    if (!this.#isObserving) return this.#inStep.run(true, perform);
     return new Promise((resolve, reject) => {
       const step = async (): Promise<T> => {
         try {
@@ -99,6 +105,7 @@ export class FakeDisk {
 
   #runSync<T>(call: DiskCall, perform: () => T): T {
     return this.#inStep.run(true, () => {
+      if (!this.#isObserving) return perform();
       // A file is often filled with many writes. They count as one step.
       if (call.name === "write" && this.steps.at(-1) === this.#textOf(call)) return perform();
       try {

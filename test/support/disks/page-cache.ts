@@ -95,10 +95,14 @@ export class PageCache {
       ["everything", this.#image(changes.flat(), allData)],
       ["names", this.#image(changes.flat(), truncatedData)],
       ["data", this.#image([], allData)],
-      ...changes.map((change, index): [string, DiskImage] => [
-        `name change ${index + 1} (${change.map(({ name }) => name).join(", ")})`,
-        this.#image(change, syncedData),
-      ]),
+      ...changes.flatMap((change, index): [string, DiskImage][] => {
+        const title = `name change ${index + 1} (${change.map(({ name }) => name).join(", ")})`;
+        const others = changes.filter((other) => other !== change).flat();
+        return [
+          [title, this.#image(change, syncedData)],
+          [`names except ${title}`, this.#image(others, syncedData)],
+        ];
+      }),
     ]);
   }
 
@@ -198,9 +202,13 @@ export function writeImage(folder: string, image: DiskImage): void {
   }
 }
 
-/** Equal for images with equal content. */
+/** Equal for images that differ only in the numbers of temporary files, or in LevelDB's diagnostic log. */
 export function imageKey(image: DiskImage): string {
-  const lines = [...image].map(([path, one]) => `${path} ${one.data.length} ${one.checksum}`);
+  const lines = [...image]
+    .filter(([path]) => !/\bLOG(\.old)?$/.test(path))
+    .map(
+      ([path, one]) => `${path.replace(/\.tmp[\d-]+$/, ".tmp")} ${one.data.length} ${one.checksum}`,
+    );
   return lines.sort((a, b) => a.localeCompare(b)).join("\n");
 }
 

@@ -41,6 +41,7 @@ export const requirements: Readonly<Record<string, readonly string[]>> = {
     "contract/volumes",
     "unit/base/young-garbage",
     "unit/daemon/needed-ports",
+    "unit/platform/worker/durability",
     "unit/runtime/log-reader",
     "unit/runtime/record-exit",
     "unit/worker/containers/file-listings",

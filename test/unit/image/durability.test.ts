@@ -1,0 +1,122 @@
+import { createHash } from "node:crypto";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import { text } from "node:stream/consumers";
+import { systemClock as clock } from "../../../src/base/clock.ts";
+import { silentLogger as log } from "../../../src/base/log.ts";
+import { PartialBlob } from "../../../src/image/downloads/partial-blob.ts";
+import { ImageStore } from "../../../src/image/image-store.ts";
+import { durableChanges } from "../../support/disks/durable-changes.ts";
+import { readFiles, writeFiles } from "../../support/folders.ts";
+import { partOf } from "../../support/tables.ts";
+
+const diffId = digestOf("layer");
+const config = JSON.stringify({
+  architecture: "amd64",
+  os: "linux",
+  rootfs: { diff_ids: [diffId] },
+});
+const layer = { diffId, blob: diffId, size: 5, mediaType: "" };
+const outline = "\0\0\0\0\0\0outline";
+
+durableChanges("the image store", {
+  "keeps a blob on a new node": {
+    change: async (root) => (await open(root)).content.writeBytes(Buffer.from("blob")),
+    read: (root) => Object.values(readFiles(join(root, "image/blobs"))),
+    states: [[], ["blob"]],
+  },
+  "keeps a download": {
+    given: open,
+    async change(root) {
+      const blob = new PartialBlob(digestOf("blob"), (await open(root)).content);
+      await blob
+        .complete(4, Readable.from(Buffer.from("blob")))
+        .then(() => blob.store())
+        .finally(() => blob.close());
+    },
+    read: (root) => Object.values(readFiles(join(root, "image/blobs"))),
+    states: [[], ["blob"]],
+  },
+  "keeps an unpacked layer and its outline": {
+    given: open,
+    change: async (root) => (await open(root)).layers.add(Readable.from(Buffer.from("layer"))),
+    read: (root) => [readLayer(root), Object.values(readFiles(join(root, "image/outlines")))],
+    states: [
+      [undefined, []],
+      ["layer", [outline]],
+    ],
+    // An outline without its layer is deleted at the next start, and a missing one is written again.
+    between: [
+      ["layer", []],
+      [undefined, [outline]],
+    ],
+  },
+  "lists a built image only with its content, until it is removed": {
+    given: open,
+    async change(root, acknowledge, unobserved) {
+      const store = await unobserved(() => open(root));
+      const id = await store.content.writeBytes(Buffer.from(config));
+      await store.add({ id, layers: [await build(store)], tags: ["a:1"], digests: [] });
+      acknowledge();
+      await store.update(id, (image) => ({ ...image, tags: ["a:2"] }));
+      acknowledge();
+      await store.remove("a:2");
+    },
+    read: async (root) =>
+      (await open(root)).list().map((one) => [...one.repoTags, readLayer(root)]),
+    states: [[], [["a:1", "layer"]], [["a:2", "layer"]], []],
+  },
+  "caches a build step only with its layer": {
+    given: open,
+    async change(root) {
+      const store = await open(root);
+      store.steps.add(["key"], { layer: await build(store), diskBytes: 5 }, AbortSignal.abort());
+      await store.steps.save();
+      // A failed write is only logged, and is repeated by the next one.
+      await store.steps.save();
+    },
+    read: async (root) => (await open(root)).steps.list().map(() => readLayer(root)),
+    states: [[], ["layer"]],
+  },
+  "trusts a damaged layer again only after its repair": {
+    async given(root) {
+      const store = await open(root);
+      const id = await store.content.writeBytes(Buffer.from(config));
+      await store.add({ id, layers: [await build(store)], tags: ["a:1"], digests: [] });
+      writeFiles(store.layers.path(diffId), { file: "damaged" });
+      await store.content.damaged.layers.add(diffId);
+    },
+    change: async (root) => build(await open(root)),
+    read: async (root) => ((await open(root)).layers.isDamaged(layer) ? "marked" : readLayer(root)),
+    states: ["marked", "layer"],
+  },
+});
+
+function digestOf(content: string): string {
+  return `sha256:${createHash("sha256").update(content).digest("hex")}`;
+}
+
+async function open(root: string): Promise<ImageStore> {
+  const store = await ImageStore.open({ root: join(root, "image"), log, clock });
+  // The real thread needs root, and the fake disk does not see its writes. Here an archive is the text of one file.
+  store.content.thread.unpack = async (archive, folder, options) => {
+    writeFiles(folder, { file: await text(archive) });
+    if (options?.outline !== undefined) writeFileSync(options.outline, outline);
+    return layer.size;
+  };
+  return store;
+}
+
+/** Adds a layer as a build step does, without a sync. */
+async function build({ layers, content }: ImageStore) {
+  const [files, outlineFile] = [join(await layers.draftFolder(), "files"), content.temporaryPath()];
+  mkdirSync(files);
+  writeFiles(files, { file: "layer" });
+  writeFileSync(outlineFile, outline);
+  return await layers.adopt(files, outlineFile, partOf({ digest: diffId, size: 5, fileBytes: 5 }));
+}
+
+function readLayer(root: string): string | undefined {
+  return readFiles(join(root, "image/l", diffId.slice(7, 31)))["file"];
+}
