@@ -39,8 +39,13 @@ export function flattenSpec(
     Aliases: [...(network.Aliases ?? [])].sort(byText),
     Target: networkName(network.Target ?? "") ?? network.Target,
   }));
+  // The daemon stores a policy without a condition as "any".
+  const RestartPolicy = task.RestartPolicy && {
+    ...task.RestartPolicy,
+    Condition: task.RestartPolicy.Condition || "any",
+  };
   const flat = new Map<string, string>();
-  flatten({ ...rest, TaskTemplate: { ...task, Networks } }, "", flat, fieldText);
+  flatten({ ...rest, TaskTemplate: { ...task, Networks, RestartPolicy } }, "", flat, fieldText);
   // An empty mode such as Global is meaningful, and so are 0 replicas.
   for (const [mode, details] of Object.entries(Mode)) {
     const numbers = Object.entries(fieldsOf(details));
