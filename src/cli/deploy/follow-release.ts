@@ -19,6 +19,7 @@ export async function awaitRelease(
   { Stack, Number: number }: ReleaseJson,
   isQuiet: boolean,
   graceMs: GracePeriods = {},
+  untouched: readonly string[] = [],
 ): Promise<ReleaseJson> {
   const show = releaseProgress(session);
   const waitHint = `\`skep stack history ${Stack} ${number} --wait\` waits for its outcome`;
@@ -40,7 +41,11 @@ export async function awaitRelease(
   );
   if (outcome === undefined) throw interrupted;
   if (outcome.kind === "blocked" && outcome.part === "tasks")
-    await throwUnlessDone(session, outcome, await blockedNote(session, release, waitHint));
+    await throwUnlessDone(
+      session,
+      outcome,
+      await blockedNote(session, release, waitHint, untouched),
+    );
   return release;
 }
 
@@ -48,13 +53,16 @@ async function blockedNote(
   session: Session,
   release: ReleaseJson,
   waitHint: string,
+  untouched: readonly string[],
 ): Promise<string> {
   const { Stack, Failure } = release;
   const title = `release ${release.Number} of stack ${Stack}`;
   if (Failure) return `${title} failed, and its undoing is blocked: ${Failure.Message}`;
   const releases = await listReleases(session, Stack);
   const current = releases.find(({ State }) => State === "deployed");
-  const outages = current ? await readOutageMessages(session, current).catch(() => []) : [];
+  const outages = current
+    ? await readOutageMessages(session, current, untouched).catch(() => [])
+    : [];
   // The release may have ended by the time that somebody reads this. A plain rollback would then undo the one before.
   const undo = `skep stack rollback ${Stack} --cancel ${release.Number}`;
   return [
@@ -77,15 +85,17 @@ export async function followRelease(
   created: ReleaseJson,
   isQuiet: boolean,
   graceMs?: GracePeriods,
+  untouched: readonly string[] = [],
 ): Promise<ReleaseJson> {
-  const release = await awaitRelease(session, created, isQuiet, graceMs);
+  const release = await awaitRelease(session, created, isQuiet, graceMs, untouched);
   session.setUnfinished?.(release.Failure && `release ${release.Number} has failed`);
   if (release.Failure === undefined) return release;
   await warnOfObsoleteTasks(session, "stack", release.Stack);
   const releases = await listReleases(session, release.Stack).catch(() => []);
   const currentRelease = releases.find(({ State }) => State === "deployed");
   const outages =
-    currentRelease && (await readOutageMessages(session, currentRelease).catch(() => undefined));
+    currentRelease &&
+    (await readOutageMessages(session, currentRelease, untouched).catch(() => undefined));
   const previous = currentRelease && outages && { number: currentRelease.Number, outages };
   throw new Error(escapeControlInLines(releaseFailureText(release, previous)));
 }

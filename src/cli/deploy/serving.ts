@@ -37,14 +37,17 @@ export async function reportServing(
   release: ReleaseJson,
   options: ServingCheckOptions,
 ): Promise<boolean> {
-  const { isUnchanged, timeoutMs } = options;
+  const { isUnchanged, timeoutMs, untouched } = options;
   const title = `${release.Number} of stack ${release.Stack}`;
   const [{ outcome, services }, caveat] = await Promise.all([
     waitUntilSettled(session, release, options),
     isUnchanged ? undefined : warnOfObsoleteTasks(session, "stack", release.Stack),
   ]);
   await warnOfConflicts(session, services);
-  const outages = findOutages(release, services);
+  for (const { Spec, Stopped } of services)
+    if (Stopped && untouched.includes(Spec.Name))
+      session.print(`Service ${Spec.Name} is stopped, and was left out.`);
+  const outages = findOutages(release, services, untouched);
   const lacksRoutes = outcome.kind === "blocked" && outcome.part === "routes";
   const brokenBefore = isUnchanged
     ? []
@@ -97,8 +100,9 @@ function routeWarnings({ Services }: ReleaseJson, isUnchanged: boolean): string[
 export async function readOutageMessages(
   session: Session,
   release: ReleaseJson,
+  untouched: readonly string[] = [],
 ): Promise<string[]> {
-  return findOutages(release, await readServices(session, release)).map(outageText);
+  return findOutages(release, await readServices(session, release), untouched).map(outageText);
 }
 
 async function waitUntilSettled(
@@ -109,7 +113,7 @@ async function waitUntilSettled(
   const { timeoutMs, graceMs, recentServices } = options;
   const progress = new Progress(session);
   let unused =
-    recentServices && findOutages(release, recentServices).length === 0
+    recentServices && findOutages(release, recentServices, options.untouched).length === 0
       ? recentServices
       : undefined;
   let lastProgressAtMs = session.now();

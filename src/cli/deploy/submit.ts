@@ -220,7 +220,7 @@ export async function showAndAwaitRelease(
   if (!flags.quiet && changes !== "") session.print(changes);
   if (flags.detach) return false;
   const ended = await withDelegatedLogins(session, release, () =>
-    followRelease(session, release, flags.quiet ?? false, graceMs),
+    followRelease(session, release, flags.quiet ?? false, graceMs, untouched),
   );
   return await reportServing(session, ended, checkOptions);
 }

@@ -8,10 +8,14 @@ export interface ServiceOutage {
   readonly service: ServiceJson | undefined;
 }
 
-/** The release's services that are not serving, ignoring jobs. `services` must be listed with their status. */
+/**
+ * The release's services that are not serving. Ignores jobs, and stopped services that a deploy has left `untouched`.
+ * `services` must be listed with their status.
+ */
 export function findOutages(
   { Services }: ReleaseJson,
   services: Iterable<ServiceJson>,
+  untouched: readonly string[] = [],
 ): ServiceOutage[] {
   const byName = new Map(Array.from(services, (service) => [service.Spec.Name, service]));
   const runOnce = Services.flatMap(({ DependsOn }) => DependsOn)
@@ -20,6 +24,7 @@ export function findOutages(
   return Services.flatMap(({ Name: name, Action }) => {
     const service = byName.get(name);
     if (Action === "remove" || runOnce.includes(name) || service?.JobStatus) return [];
+    if (service?.Stopped && untouched.includes(name)) return [];
     return service !== undefined && evaluateService(service).serves ? [] : { name, service };
   });
 }
