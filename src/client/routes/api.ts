@@ -67,6 +67,7 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     events: this.at("/events").getStream<Stream, Filtered & Period & { tail?: number }>,
     logIn: this.at("/auth").send<void, Strings<"username" | "password" | "serveraddress">>,
     whoAmI: this.at("/access/whoami").get<WhoAmIJson>,
+    allowedActions: this.at("/access/actions").get<string[], { action: readonly string[] }>,
     doctor: this.at("/system/doctor").get<HostReportJson>,
     disks: this.at("/system/disks").get<NodeDiskJson[], Flags<"local" | "largest">>,
     prune: this.at("/system/prune").post<NodePruneJson[], Flags<"local" | "all">>,

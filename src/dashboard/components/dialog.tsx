@@ -1,6 +1,8 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useAction } from "../state/use-action.ts";
+import type { Permission } from "../state/use-allowed.ts";
+import { Allowed } from "./allowed.tsx";
 import { ErrorNotice } from "./page.tsx";
 
 interface DialogProps {
@@ -50,14 +52,25 @@ export function Dialog({ title, children, submit, onClose }: DialogProps) {
   );
 }
 
-/** A button that opens a confirmation dialog. The children are the dialog's explanation or form fields. */
-export function ConfirmButton(props: Submit & Pick<DialogProps, "title" | "children">) {
+interface ConfirmProps extends Submit, Pick<DialogProps, "title" | "children"> {
+  /** What the action does in the cluster, or null if it changes only the page. */
+  readonly needs: Permission | null;
+}
+
+/**
+ * A button that opens a confirmation dialog, if the user's rights allow its action. The children are the dialog's
+ * explanation or form fields.
+ */
+export function ConfirmButton(props: ConfirmProps) {
   const [open, setOpen] = useState(false);
+  const button = (
+    <button type="button" onClick={() => setOpen(true)}>
+      {props.label}
+    </button>
+  );
   return (
     <>
-      <button type="button" onClick={() => setOpen(true)}>
-        {props.label}
-      </button>
+      {props.needs ? <Allowed to={props.needs}>{button}</Allowed> : button}
       {open && (
         <Dialog title={props.title} submit={props} onClose={() => setOpen(false)}>
           {props.children}

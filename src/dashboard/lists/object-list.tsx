@@ -56,6 +56,7 @@ export function ObjectList<T>(props: Props<T>) {
       !props.isEssential?.(object) && (
         <ConfirmButton
           label="Remove"
+          needs={[`${kind}.remove`, idOf(object)]}
           title={`Remove the ${kind} ${nameOf(object)}?`}
           danger
           action={() => api[`${kind}s`].remove(idOf(object)).then(reload)}
@@ -67,7 +68,12 @@ export function ObjectList<T>(props: Props<T>) {
   const actions = (
     <>
       {filter.field}
-      <ConfirmButton label="Create" title={`Create a ${kind}`} action={create}>
+      <ConfirmButton
+        label="Create"
+        needs={[`${kind}.create`]}
+        title={`Create a ${kind}`}
+        action={create}
+      >
         <label class="field">
           Name
           <input name="name" required autocomplete="off" autocapitalize="off" />

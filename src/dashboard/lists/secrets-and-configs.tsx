@@ -2,6 +2,7 @@ import { useState } from "preact/hooks";
 import type { ConfigJson } from "../../api/wire/config.ts";
 import type { SecretJson } from "../../api/wire/secret.ts";
 import { api } from "../api/daemon.ts";
+import { Allowed } from "../components/allowed.tsx";
 import { Dialog } from "../components/dialog.tsx";
 import { labelTexts, Tags } from "../components/values.tsx";
 import { ObjectList } from "./object-list.tsx";
@@ -67,13 +68,15 @@ function DataField({ label, masked }: { readonly label: string; readonly masked:
   );
 }
 
-function ContentButton({ config: { Spec } }: { readonly config: ConfigJson }) {
+function ContentButton({ config: { ID, Spec } }: { readonly config: ConfigJson }) {
   const [open, setOpen] = useState(false);
   return (
     <>
-      <button type="button" onClick={() => setOpen(true)}>
-        View
-      </button>
+      <Allowed to={["config.read", ID]}>
+        <button type="button" onClick={() => setOpen(true)}>
+          View
+        </button>
+      </Allowed>
       {open && (
         <Dialog title={Spec.Name} onClose={() => setOpen(false)}>
           <textarea aria-label="Content" readOnly rows={16} value={textOf(Spec.Data)} />

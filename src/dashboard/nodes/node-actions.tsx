@@ -54,6 +54,7 @@ export function NodeActions({ node }: { readonly node: NodeJson }) {
         <ConfirmButton
           key={button.label}
           {...button}
+          needs={["node.update"]}
           title={`${button.label} ${nodeName(node)}?`}
           action={() => updateNode(ID, () => spec)}
         >
@@ -69,6 +70,7 @@ export function NodeActions({ node }: { readonly node: NodeJson }) {
       {node.Status.State === "down" && (
         <ConfirmButton
           label="Remove"
+          needs={["node.remove"]}
           title={`Remove ${nodeName(node)}?`}
           danger
           action={() => api.nodes.remove(ID).then(() => navigate("nodes"))}

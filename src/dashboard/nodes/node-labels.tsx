@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
 import type { NodeJson } from "../../api/wire/node.ts";
+import { Allowed } from "../components/allowed.tsx";
 import { ConfirmButton } from "../components/dialog.tsx";
 import { Card, ErrorNotice } from "../components/page.tsx";
 import { Table } from "../components/table.tsx";
@@ -39,7 +40,7 @@ export function NodeLabels({ node }: { readonly node: NodeJson }) {
     </form>
   );
   return (
-    <Card title="Labels" actions={form}>
+    <Card title="Labels" actions={<Allowed to={["node.update"]}>{form}</Allowed>}>
       <ErrorNotice error={error} />
       {labels.length === 0 ? (
         <p class="muted">
@@ -57,6 +58,7 @@ export function NodeLabels({ node }: { readonly node: NodeJson }) {
             Actions: ([key]) => (
               <ConfirmButton
                 label="Remove"
+                needs={["node.update"]}
                 title={`Remove the label ${key}?`}
                 danger
                 action={() => remove(key)}

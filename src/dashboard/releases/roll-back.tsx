@@ -2,6 +2,7 @@ import { useState } from "preact/hooks";
 import type { RollbackJson } from "../../api/wire/console-stack.ts";
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import { callConsole } from "../api/client.ts";
+import { Allowed } from "../components/allowed.tsx";
 import { ConfirmButton, Dialog } from "../components/dialog.tsx";
 import { Diff } from "../components/diff.tsx";
 import { ErrorNotice } from "../components/page.tsx";
@@ -27,7 +28,12 @@ export function RollbackButton({ release, releases, onChange }: Props) {
   if (State === "deploying") {
     const undo = () => callConsole("/console/release/undo", { stack, number }).then(onChange);
     return (
-      <ConfirmButton label="Undo" title={`Undo release ${number} of ${stack}`} action={undo}>
+      <ConfirmButton
+        label="Undo"
+        needs={["stack.undo", stack]}
+        title={`Undo release ${number} of ${stack}`}
+        action={undo}
+      >
         <p>The deploy ends, and the services get their former settings again.</p>
         {migrationNote}
       </ConfirmButton>
@@ -37,9 +43,11 @@ export function RollbackButton({ release, releases, onChange }: Props) {
     return null;
   return (
     <>
-      <button type="button" onClick={() => setOpen(true)}>
-        Roll back to {number}
-      </button>
+      <Allowed to={["stack.rollback", stack]}>
+        <button type="button" onClick={() => setOpen(true)}>
+          Roll back to {number}
+        </button>
+      </Allowed>
       {isOpen && <RollbackDialog stack={stack} to={number} onClose={() => setOpen(false)} />}
     </>
   );

@@ -2,6 +2,7 @@ import { useState } from "preact/hooks";
 import type { NodeCheckJson } from "../../api/wire/swarm-check.ts";
 import { byRemedy, lossLines, type RiskLine } from "../../cli/output/risk-lines.ts";
 import { api } from "../api/daemon.ts";
+import { Allowed } from "../components/allowed.tsx";
 import { LoadError } from "../components/load-error.tsx";
 import { Card, Empty, Page } from "../components/page.tsx";
 import { Status } from "../components/status.tsx";
@@ -17,9 +18,11 @@ export function RisksPage() {
       title="Risks"
       subtitle="What the loss of each host would cost, what expires, and what the hosts need."
       actions={
-        <button type="button" onClick={() => setRound(round + 1)}>
-          Check again
-        </button>
+        <Allowed to={["swarm.check"]}>
+          <button type="button" onClick={() => setRound(round + 1)}>
+            Check again
+          </button>
+        </Allowed>
       }
     >
       <Check key={round} />

@@ -21,7 +21,12 @@ export function ChangeImage(props: Props & { readonly onWarnings: (texts: string
       mayBeUnknown: fields.has("unknown"),
     }).then(onWarnings);
   return (
-    <ConfirmButton label="Change image" title={`Image of ${service.Spec.Name}`} action={change}>
+    <ConfirmButton
+      label="Change image"
+      needs={["service.update", service.ID]}
+      title={`Image of ${service.Spec.Name}`}
+      action={change}
+    >
       <label class="field">
         Image
         <input
@@ -59,14 +64,24 @@ export function Restart({ service }: Props) {
     }));
   if (JobStatus !== undefined) {
     return (
-      <ConfirmButton label="Run now" title={`Run ${Spec.Name}`} action={restart}>
+      <ConfirmButton
+        label="Run now"
+        needs={["service.update", ID]}
+        title={`Run ${Spec.Name}`}
+        action={restart}
+      >
         <p>This starts a new run of the job.</p>
       </ConfirmButton>
     );
   }
   const { Parallelism = 1, Order } = Spec.UpdateConfig ?? {};
   return (
-    <ConfirmButton label="Restart" title={`Restart ${Spec.Name}`} action={restart}>
+    <ConfirmButton
+      label="Restart"
+      needs={["service.update", ID]}
+      title={`Restart ${Spec.Name}`}
+      action={restart}
+    >
       <p>
         The tasks are replaced as in an update,{" "}
         {Parallelism === 0 ? "all at once" : `${Parallelism} at a time`}.

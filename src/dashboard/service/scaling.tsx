@@ -33,7 +33,12 @@ export function ScaleButtons({
   return (
     <>
       {policy === undefined && (
-        <ConfirmButton label="Scale" title={`Scale ${Spec.Name}`} action={scale}>
+        <ConfirmButton
+          label="Scale"
+          needs={["service.scale", ID]}
+          title={`Scale ${Spec.Name}`}
+          action={scale}
+        >
           <label class="field">
             Replicas
             <input
@@ -48,6 +53,7 @@ export function ScaleButtons({
       )}
       <ConfirmButton
         label="Set autoscaling"
+        needs={["service.update", ID]}
         title={`Autoscaling of ${Spec.Name}`}
         action={autoscale}
       >

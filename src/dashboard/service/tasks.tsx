@@ -1,4 +1,5 @@
 import { useState } from "preact/hooks";
+import { Allowed } from "../components/allowed.tsx";
 import { Card, Empty } from "../components/page.tsx";
 import { Status } from "../components/status.tsx";
 import { type Columns, Table } from "../components/table.tsx";
@@ -33,12 +34,14 @@ const columns: Columns<TaskRow> = {
   Shell: ({ task, name, isLost }) =>
     !isLost &&
     ["running", "starting"].includes(task.Status.State ?? "") && (
-      <a
-        aria-label={`Terminal in ${name}`}
-        href={href("services", task.ServiceID ?? "", "terminal", task.ID)}
-      >
-        Terminal
-      </a>
+      <Allowed to={["task.exec"]}>
+        <a
+          aria-label={`Terminal in ${name}`}
+          href={href("services", task.ServiceID ?? "", "terminal", task.ID)}
+        >
+          Terminal
+        </a>
+      </Allowed>
     ),
 };
 

@@ -2,6 +2,7 @@ import { useState } from "preact/hooks";
 import { isUpdatePaused, updateReason } from "../../api/wire/reasons.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { api } from "../api/daemon.ts";
+import { Allowed } from "../components/allowed.tsx";
 import { Dialog } from "../components/dialog.tsx";
 import { LoadedDiff } from "../components/diff.tsx";
 import { Card, ErrorNotice } from "../components/page.tsx";
@@ -37,7 +38,10 @@ export function UpdateProgress({ service }: Props) {
     </button>
   ));
   return (
-    <Card title={State.startsWith("rollback") ? "Rollback" : "Update"} actions={buttons}>
+    <Card
+      title={State.startsWith("rollback") ? "Rollback" : "Update"}
+      actions={<Allowed to={["service.pause", ID]}>{buttons}</Allowed>}
+    >
       <progress
         class="update-progress"
         aria-label="Tasks that are up to date"
@@ -74,9 +78,11 @@ export function RollBack({
     changeService(service.ID, requireUnchanged, { rollback: to ?? "previous" }).then(onWarnings);
   return (
     <>
-      <button type="button" onClick={() => setSpecAtOpen(JSON.stringify(service.Spec))}>
-        {to === undefined ? "Roll back" : `Restore ${to}`}
-      </button>
+      <Allowed to={["service.rollback", service.ID, to ?? 0]}>
+        <button type="button" onClick={() => setSpecAtOpen(JSON.stringify(service.Spec))}>
+          {to === undefined ? "Roll back" : `Restore ${to}`}
+        </button>
+      </Allowed>
       {specAtOpen && (
         <Dialog
           title={`Roll back ${service.Spec.Name}${to === undefined ? "" : ` to revision ${to}`}`}

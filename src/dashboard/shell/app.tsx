@@ -2,6 +2,7 @@ import type { ComponentChildren } from "preact";
 import { useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
 import { errorMessage } from "../../base/errors.ts";
 import { api } from "../api/daemon.ts";
+import { Allowed } from "../components/allowed.tsx";
 import { Empty, ErrorNotice, Page } from "../components/page.tsx";
 import { Status } from "../components/status.tsx";
 import { loginError, path } from "../navigation/address.ts";
@@ -9,6 +10,7 @@ import { href } from "../navigation/location.ts";
 import { isTokenRejected, useCluster } from "../state/live.ts";
 import { useStore } from "../state/store.ts";
 import { switchTheme, theme } from "../state/theme.ts";
+import { KnownRights } from "../state/use-allowed.ts";
 import { usePolled } from "../state/use-polled.ts";
 import { KnownProblems } from "../state/use-problems.ts";
 import { Route } from "./routes.tsx";
@@ -27,15 +29,27 @@ export function App() {
   }, [page]);
   if (useStore(isTokenRejected)) return <KeyNeeded />;
   return (
-    <>
+    <WithRights>
       <TopBar section={parts[0] ?? ""} />
       <main ref={main} tabIndex={-1}>
         <WithProblems>
           <Content key={page} parts={parts} />
         </WithProblems>
       </main>
-    </>
+    </WithRights>
   );
+}
+
+function WithRights({ children }: { readonly children: ComponentChildren }) {
+  const isConnected = useCluster().daemon !== undefined;
+  const { value, error } = usePolled(readRights, [isConnected], 10_000);
+  // Without known rights, the daemon is still asked about each action.
+  const rights = value ?? (error === undefined ? undefined : []);
+  return <KnownRights.Provider value={rights}>{children}</KnownRights.Provider>;
+}
+
+async function readRights(isConnected: boolean) {
+  return isConnected ? (await api.system.whoAmI()).Rights : undefined;
 }
 
 function WithProblems({ children }: { readonly children: ComponentChildren }) {
@@ -62,15 +76,24 @@ function TopBar({ section }: { readonly section: string }) {
         {Object.entries(sectionGroups).map(([group, sections]) => (
           <div key={group}>
             <span>{group}</span>
-            {sections.map((entry) => (
-              <a
-                key={entry.path}
-                href={href(entry.path)}
-                aria-current={entry.path === section && "page"}
-              >
-                {entry.title}
-              </a>
-            ))}
+            {sections.map((entry) => {
+              const link = (
+                <a
+                  key={entry.path}
+                  href={href(entry.path)}
+                  aria-current={entry.path === section && "page"}
+                >
+                  {entry.title}
+                </a>
+              );
+              return entry.needs ? (
+                <Allowed key={entry.path} to={entry.needs}>
+                  {link}
+                </Allowed>
+              ) : (
+                link
+              );
+            })}
           </div>
         ))}
       </nav>

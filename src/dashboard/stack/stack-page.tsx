@@ -1,3 +1,5 @@
+import { Allowed } from "../components/allowed.tsx";
+import { useAllowed } from "../state/use-allowed.ts";
 import { useServiceHealth } from "../state/use-problems.ts";
 import "./stack.css";
 import type { ReleaseJson } from "../../api/wire/release.ts";
@@ -81,7 +83,11 @@ export function StackPage({ name }: Props) {
         <Logs title="Logs" source={{ kind: "stacks", id: name }} range={period} />
       )}
       <ComposeFile name={name} />
-      {services.length + all.length > 0 && <Remove name={name} />}
+      {services.length + all.length > 0 && (
+        <Allowed to={["stack.remove", name]}>
+          <Remove name={name} />
+        </Allowed>
+      )}
     </Page>
   );
 }
@@ -119,11 +125,12 @@ function StackCharts({ name: stack }: Props) {
 }
 
 function Actions({ name }: Props) {
+  const mayRollBack = useAllowed(["stack.rollback", name]);
   const showLogs = () => document.querySelector("section[aria-label=Logs]")?.scrollIntoView();
   return (
     <>
       <a class="button" href={href("releases", name)}>
-        History and rollback
+        {mayRollBack ? "History and rollback" : "History"}
       </a>
       <button type="button" class="primary" onClick={showLogs}>
         Show logs
@@ -144,7 +151,13 @@ function Remove({ name }: Props) {
     </p>
   );
   const button = (
-    <ConfirmButton label="Remove" title={`Remove ${name}`} action={remove} danger>
+    <ConfirmButton
+      label="Remove"
+      needs={["stack.remove", name]}
+      title={`Remove ${name}`}
+      action={remove}
+      danger
+    >
       {effect}
     </ConfirmButton>
   );

@@ -2,6 +2,7 @@ import type { Labels } from "../../api/syntax/service-labels.ts";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { api } from "../api/daemon.ts";
+import { Allowed } from "../components/allowed.tsx";
 import { Empty, Page } from "../components/page.tsx";
 import { Problems } from "../components/problems.tsx";
 import { Status } from "../components/status.tsx";
@@ -36,9 +37,11 @@ export function StackList() {
     <Page
       title="Stacks"
       actions={
-        <a class="button primary" href={href("stacks", newStack)}>
-          New stack
-        </a>
+        <Allowed to={["stack.create"]}>
+          <a class="button primary" href={href("stacks", newStack)}>
+            New stack
+          </a>
+        </Allowed>
       }
     >
       <Problems matches={({ Stack }) => Stack !== ""} />

@@ -33,7 +33,12 @@ export function Backups(props: Props) {
   const listRevision = `${Last?.ID} ${Running?.Phase === "expiring"}`;
   const backUp = () => api.backups.start(props.name).then(status.reload);
   const button = (
-    <ConfirmButton label="Back up now" title={`Back up ${ID}`} action={backUp}>
+    <ConfirmButton
+      label="Back up now"
+      needs={["volume.backup", props.name]}
+      title={`Back up ${ID}`}
+      action={backUp}
+    >
       <p>Its containers are frozen for a moment, while the last changes are copied.</p>
     </ConfirmButton>
   );

@@ -23,6 +23,7 @@ export function MoveVolume({ volume: { ID, NodeID, Hostname, Policy, State }, on
       <ConfirmButton
         key="cancel"
         label="Stop move"
+        needs={["volume.move", ID]}
         title={`Stop the move of ${ID}?`}
         action={() => moveTo(NodeID)}
       >
@@ -36,6 +37,7 @@ export function MoveVolume({ volume: { ID, NodeID, Hostname, Policy, State }, on
   return (
     <ConfirmButton
       label="Move"
+      needs={["volume.move", ID]}
       title={`Move ${ID}`}
       action={(fields) => moveTo(String(fields.get("node")))}
     >

@@ -2,6 +2,7 @@ import { useState } from "preact/hooks";
 import type { VolumeBackupJson } from "../../api/wire/volume-backup.ts";
 import { confirmedQuery } from "../../cli/volumes/volume-texts.ts";
 import { api } from "../api/daemon.ts";
+import { Allowed } from "../components/allowed.tsx";
 import { Dialog } from "../components/dialog.tsx";
 import { ErrorNotice } from "../components/page.tsx";
 import { Age, timeText } from "../components/values.tsx";
@@ -19,9 +20,11 @@ export function RestoreButton(props: Props) {
   const [open, setOpen] = useState(false);
   return (
     <>
-      <button type="button" onClick={() => setOpen(true)}>
-        Restore
-      </button>
+      <Allowed to={["volume.restore", props.name]}>
+        <button type="button" onClick={() => setOpen(true)}>
+          Restore
+        </button>
+      </Allowed>
       {open && <RestoreDialog {...props} onClose={() => setOpen(false)} />}
     </>
   );

@@ -3,12 +3,13 @@ import type { Clock } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { notManagerError } from "../http/http-error.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
+import { allowedActions } from "./actions.ts";
 import type { Caller } from "./caller.ts";
 import { DeployRefusal } from "./deploy-refusal.ts";
 import { type KnownUsers, ownerOfKey, resolvePermissions } from "./permissions.ts";
 import { missingRightError, Refusal } from "./refusal.ts";
 import { deployableStacks, type Policy, type Rights } from "./rights.ts";
-import { levelOf } from "./route-levels.ts";
+import { levelOf, scopeAt } from "./route-levels.ts";
 import { authorizeIntent } from "./stack/authorize-intent.ts";
 import { Deployer } from "./stack/deployer.ts";
 import { stackBackend } from "./stack/stack-backend.ts";
@@ -58,8 +59,6 @@ export class Gate {
       identity: { User: user, Via: via, Rights: [...rights] },
     });
     if (via === "socket") return contextWith(["admin"]);
-    // Besides administrators, "read" routes admit readers, "deploy" routes admit deployers, and "view" routes admit
-    // both.
     const level = levelOf(route);
     if (level === "open") return fullContext;
     const readPermissions = () => this.#readPermissions(caller, route, fullContext);
@@ -79,15 +78,17 @@ export class Gate {
     const context: RestContext = {
       ...contextWith(rights),
       authorizeIntent: (intent) => authorizeIntent(fullContext.backend.cluster, deployer, intent),
+      allowedActions: (requested) =>
+        allowedActions(fullContext.backend, rights, deployer, requested),
     };
-    const isReading = level === "view" || level === "read";
-    if (isReading && rights.has("read")) return context;
-    if ((level === "view" || level === "deploy") && deployableStacks(rights).length > 0)
+    const scope = scopeAt(level, rights);
+    if (scope === "all") return context;
+    if (scope === "stacks")
       return { ...context, backend: stackBackend(fullContext.backend, deployer) };
     const hint = source === "none" ? "; the daemon's access file does not list this name" : "";
     const action = `call ${request.method} ${request.path}${hint}`;
     if (level === "deploy") throw new DeployRefusal(user, { rights, source }, action);
-    throw missingRightError(user, { right: isReading ? "read" : "admin", action });
+    throw missingRightError(user, { right: level === "admin" ? "admin" : "read", action });
   }
 
   #readPermissions(caller: Caller, { pattern }: Route, { backend }: RestContext) {

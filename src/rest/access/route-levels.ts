@@ -1,4 +1,5 @@
 import type { Route } from "../http/request.ts";
+import { deployableStacks, type Rights } from "./rights.ts";
 
 /**
  * Who may call a route besides administrators:
@@ -9,6 +10,7 @@ import type { Route } from "../http/request.ts";
  */
 export type Level = "open" | "view" | "read" | "deploy" | "admin";
 
+type RouteKey = Pick<Route, "method" | "pattern">;
 type ByMethod = Readonly<Record<string, readonly string[]>>;
 
 const subpaths = (parent: string, words: string): string[] =>
@@ -25,6 +27,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
           "/version",
           "/info",
           "/access/whoami",
+          "/access/actions",
           "/networks/",
           "/routes",
           "/routes/top",
@@ -157,11 +160,18 @@ const table: readonly (readonly [Level, ByMethod])[] = [
 ];
 
 /** The level that the table gives to a route, if any. */
-export function declaredLevel({ method, pattern }: Route): Level | undefined {
+export function declaredLevel({ method, pattern }: RouteKey): Level | undefined {
   return table.find(([, patterns]) => patterns[method]?.includes(pattern))?.[0];
 }
 
 /** A route that is not in the table needs an administrator. */
-export function levelOf(route: Route): Level {
+export function levelOf(route: RouteKey): Level {
   return declaredLevel(route) ?? "admin";
+}
+
+/** What the routes of a level give to a user who is no administrator: everything, the user's stacks, or nothing. */
+export function scopeAt(level: Level, rights: Rights): "all" | "stacks" | "none" {
+  if ((level === "view" || level === "read") && rights.has("read")) return "all";
+  const admitsDeployers = level === "view" || level === "deploy";
+  return admitsDeployers && deployableStacks(rights).length > 0 ? "stacks" : "none";
 }

@@ -51,6 +51,8 @@ export interface RestContext {
   readonly identity?: WhoAmIJson;
   /** Throws if the caller lacks rights for a planned deploy. Undefined for administrators. */
   readonly authorizeIntent?: (intent: DeployIntent) => Promise<void>;
+  /** Filters actions, as in GET /access/actions, by the caller's rights. Undefined for administrators. */
+  readonly allowedActions?: (requested: readonly string[]) => Promise<string[]>;
 }
 
 export type Handler = (request: RestRequest, context: RestContext) => Promise<Reply>;

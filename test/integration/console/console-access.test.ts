@@ -118,13 +118,14 @@ describe("access to the console", function () {
     });
   }
 
-  it("shows the cluster to a deployer, and names the right that a change needs", async () => {
+  it("shows the cluster to a deployer, and offers a change once the right is granted", async () => {
     writeFileSync(join(host.stateDir, "access"), "good: deploy=shop\n");
     const far = await browser.open(await forward(await startOnHost(tlsFlags("good")).newAddress()));
     await far.getByRole("link", { name: "h1" }).click();
-    await far.getByLabel("New label").fill("a=b");
-    await far.keyboard.press("Enter");
-    await far.getByText('good lacks the right "admin"').waitFor();
+    await far.getByRole("region", { name: "Labels" }).waitFor();
+    assert.equal(await far.getByLabel("New label").count(), 0);
+    writeFileSync(join(host.stateDir, "access"), "good: admin\n");
+    await far.getByLabel("New label").waitFor();
   });
 
   function tlsFlags(name: string): string[] {

@@ -4,6 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { must } from "../../../src/base/assert.ts";
+import { byText } from "../../../src/base/lists.ts";
 import {
   createScriptService,
   scriptImage,
@@ -324,13 +325,49 @@ describe("the console's service page, terminal and stack editor", function () {
   }
 
   describe("with roles", () => {
-    it("names the rights that a reader lacks", async () => {
-      await visit(page, "services/web");
-      await page.getByLabel("Terminal in web.2").click();
-      await see('bob lacks the right "admin"');
-      await button("Scale").click();
-      await submit();
-      await page.locator("dialog").getByText("bob lacks the right").waitFor();
+    const changes =
+      /^(Change image|Restart|Run now|Scale|Set autoscaling|Roll back|Restore|Undo|Resume|Pause|Terminal|Move|Back up now|Create|Remove|Drain|Promote|Demote|Set label|New stack|Show and edit|Risks)/;
+
+    /** The changes that the page offers, once the daemon has said which ones are allowed. */
+    async function offeredAt(path: string, text: string): Promise<string[]> {
+      const asked = page.waitForResponse(/access\/actions/);
+      await visit(page, path);
+      await Promise.all([asked, see(text)]);
+      const texts = await page.locator("a, button").allInnerTexts();
+      return [...new Set(texts.flatMap((label) => changes.exec(label)?.[0] ?? []))].sort(byText);
+    }
+
+    it("offers a reader no change", async () => {
+      await becomeUser("bob");
+      for (const [path, text] of [
+        ["services/web", "web.2"],
+        ["nodes/h2", "Labels"],
+        ["networks", "store_default"],
+        ["stacks", "store_web"],
+        ["releases/store", "Rollback to 1"],
+        ["volumes/store_data", "Backups"],
+        ["stacks/store", "API_KEY"],
+      ] as const)
+        assert.deepEqual(await offeredAt(path, text), [], path);
+      await button("Show").click();
+      assert.match(await page.getByRole("textbox", { name: "Compose file" }).inputValue(), /web:/);
+      await assertAccessible(page, "reader-stack");
+    });
+
+    it("offers a deployer the changes of their own stack", async () => {
+      await becomeUser("storekeeper");
+      for (const [path, text, want] of [
+        ["services/store_web", "store_web.1", /^Change image,Restart,.*Scale,Set autoscaling$/],
+        ["nodes/h2", "Labels", /^$/],
+        ["stacks", "store_web", /^New stack$/],
+        ["stacks/store", "API_KEY", /Remove,Roll back,Show and edit$/],
+        ["networks", "store_default", /^Remove$/],
+      ] as const) {
+        await until(`the buttons of ${path}`, 60_000, async () =>
+          want.test(String(await offeredAt(path, text))),
+        );
+        await assertAccessible(page, `deployer-${path.replace("/", "-")}`);
+      }
     });
   });
 });

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { declaredLevel, levelOf } from "../../../../src/rest/access/route-levels.ts";
-import { empty } from "../../../../src/rest/http/reply.ts";
 import { allRoutes } from "../../../../src/rest/routes/all-routes.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
 import { GuardedApi } from "./guarded-api.ts";
@@ -25,10 +24,7 @@ describe("the API with roles", () => {
   });
 
   it("keeps a route without a level for administrators", () => {
-    assert.equal(
-      levelOf({ method: "GET", pattern: "/new", handler: async () => empty(200) }),
-      "admin",
-    );
+    assert.equal(levelOf({ method: "GET", pattern: "/new" }), "admin");
   });
 
   it("refuses every change of a reader, and all but a ping of a stranger", async () => {
