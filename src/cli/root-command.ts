@@ -60,8 +60,8 @@ export class RootCommand extends CliCommand {
         for (const advice of await this.#usageAdvice(error, words))
           await this.#advise(advice, words);
       } else if (this.#running) {
-        const { addServiceSuggestions } = await import("./project/service-suggestions.ts");
-        await addServiceSuggestions(error, this.#running, this.#open);
+        const { addSuggestions } = await import("./project/name-suggestions.ts");
+        await addSuggestions(error, this.#running, this.#open);
       }
       throw error;
     } finally {

@@ -19,7 +19,7 @@ export function addRouteTop(route: Command, open: OpenSession): void {
   const command = route
     .command("top")
     .description("Show a route's busiest clients, and its slowest and failing paths, on all nodes")
-    .argument("<route>", "a host, a host and a path, or a service")
+    .argument("<route|service>", "a host, a host and a path, or a service")
     .option(
       "--since <time>",
       "a time in the last hour, such as 30m or 14:05",

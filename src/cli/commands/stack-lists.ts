@@ -2,11 +2,12 @@ import type { Command } from "commander";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { ExpiryJson } from "../../api/wire/expiry.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
+import { ClusterError } from "../../base/errors.ts";
 import { checkStackName } from "../../project/names.ts";
 import { invalid, splitPair } from "../../project/values/values.ts";
 import { printTasks, type TaskListOptions } from "../output/tasks.ts";
+import { suggestNames } from "../project/name-suggestions.ts";
 import { type ProjectFlags, resolveStackName, withProjectFlags } from "../project/open-project.ts";
-import { suggestServices } from "../project/service-suggestions.ts";
 import { fullServiceNames } from "../project/short-names.ts";
 import { defaultStackHelp } from "../project/stack-and-services.ts";
 import {
@@ -68,14 +69,15 @@ export function addStackLists(stack: Command, open: OpenSession): void {
       const services = await session.client.services.list(query);
       if (services.length === 0) {
         // Like in docker, only `stack ps` fails in this case.
-        session.warn(`Nothing found in stack: ${name}`);
+        const hint = await suggestNames(session, [{ name, kinds: ["stack"] }]);
+        session.warn(`Nothing found in stack: ${name}${hint}`);
         return;
       }
       printServices(session, services, options);
     });
   const psCommand = withListFlags(stack.command("ps"), "tasks")
     .description("List the tasks of a stack, or of one service of the project")
-    .argument("[stack]", defaultStackHelp)
+    .argument("[stack|service]", defaultStackHelp)
     .action(async (stackArg: string | undefined, options: TaskListOptions & ProjectFlags) => {
       const name = await resolveStackName(stackArg, options);
       checkFormat(options.format);
@@ -90,11 +92,8 @@ export function addStackLists(stack: Command, open: OpenSession): void {
             filters: filterQuery(options.filter ?? [], { service: [service] }),
           });
       }
-      if (tasks.length === 0) {
-        const hint =
-          stackArg === undefined ? "" : await suggestServices(session, [stackArg], options);
-        throw new Error(`nothing found in stack: ${name}${hint}`);
-      }
+      if (tasks.length === 0)
+        throw new ClusterError("NOT_FOUND", `nothing found in stack: ${name}`);
       await printTasks(session, tasks, options);
     });
   for (const command of [servicesCommand, psCommand]) withProjectFlags(command);

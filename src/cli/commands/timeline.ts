@@ -31,7 +31,7 @@ export function addTimelineCommand(program: Command, open: OpenSession): void {
     .command("timeline")
     .description("Show what happened, who did it, and which metrics were unusual")
     .argument(
-      "[service]",
+      "[service|stack]",
       "only this service or stack, its nodes, and the usage of other services there",
     )
     .option("--since <time>", `the start, such as ${timeExamples} (default: a day before the end)`)

@@ -3,8 +3,8 @@ import { invalidArgument } from "../../base/errors.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { invalid, parseChoice, splitPair } from "../../project/values/values.ts";
 import { timeExamples } from "../input/times.ts";
+import { suggestNames, warnIfUnknown } from "../project/name-suggestions.ts";
 import { type ProjectFlags, projectStack, withProjectFlags } from "../project/open-project.ts";
-import { suggestServices } from "../project/service-suggestions.ts";
 import { choosesProject, fullServiceNames } from "../project/short-names.ts";
 import { collect, type OpenSession, printList } from "../session.ts";
 import { listServicesWithStatus } from "../stacks/stack-state.ts";
@@ -53,6 +53,8 @@ export function addTopCommand(program: Command, open: OpenSession): void {
       const session = open();
       const stackServices =
         stack === undefined ? undefined : await listServicesWithStatus(session, stack);
+      if (stack !== undefined && stackServices?.length === 0)
+        await warnIfUnknown(session, "stack", stack);
       const selection = {
         ...requested,
         service,
@@ -65,7 +67,8 @@ export function addTopCommand(program: Command, open: OpenSession): void {
         !(await session.client.services.inspect(service).catch(ignoring(404)))
       ) {
         const { message } = invalid("top", viewOrService, expectedArgument);
-        throw invalidArgument(message + (await suggestServices(session, [service], options)));
+        const hint = await suggestNames(session, [{ name: service, kinds: ["service"] }], options);
+        throw invalidArgument(message + hint);
       }
       const past =
         at === undefined ? undefined : await fetchHistoricalMetrics(session.client, selection, at);

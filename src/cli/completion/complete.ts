@@ -1,8 +1,8 @@
 import type { Argument, Command, Option } from "commander";
-import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { contextsPath, defaultContext, readContexts } from "../../client/connection/contexts.ts";
 import type { Session } from "../session.ts";
+import { type NameSource, objectNames } from "../stacks/object-names.ts";
 import { sortKeys } from "../top/selection.ts";
 
 /** A possible completion of the word at the cursor. */
@@ -11,38 +11,10 @@ export interface Candidate {
   readonly help: string;
 }
 
-/** Lists the names of all objects of one kind. */
-export type NameSource = (session: Session) => Promise<readonly string[]>;
-
-interface Named {
-  readonly Name?: string;
-  readonly Spec?: { readonly Name?: string };
-  readonly Description?: { readonly Hostname?: string };
-}
-
-const nodeNames = namesOf("nodes");
-
 const sources: Readonly<Record<string, NameSource>> = {
-  service: namesOf("services"),
-  node: async (session) => ["self", ...(await nodeNames(session))],
-  secret: namesOf("secrets"),
-  config: namesOf("configs"),
-  network: namesOf("networks"),
-  stack: async (session) => {
-    const services = await session.client.services.list();
-    return [...new Set(services.flatMap(({ Spec }) => Spec.Labels?.[stackLabel] ?? []))];
-  },
+  ...objectNames,
   context: async () => {
     return [defaultContext, ...Object.keys(readContexts(contextsPath(process.env)).known)];
-  },
-  volume: async (session) => {
-    const { Volumes } = await session.client.volumes.list();
-    // Only managers know the volumes of other nodes.
-    const clusterVolumes = await session.client.clusterVolumes
-      .list({ signal: timeoutSignal(1_000) })
-      .catch(() => []);
-    const local = (Volumes ?? []).flatMap(({ Name }) => Name ?? []);
-    return [...new Set([...local, ...clusterVolumes.map(({ ID }) => ID)])];
   },
   image: async (session) => {
     const images = await session.client.images.list();
@@ -176,17 +148,8 @@ async function valuesOf(flag: string, open: () => Session): Promise<readonly Can
 // Errors are ignored, because a completion must not print anything else.
 async function namesFrom(source: NameSource, open: () => Session): Promise<Candidate[]> {
   try {
-    return (await source(open())).map((word) => ({ word, help: "" }));
+    return (await source(open(), timeoutSignal(1_000))).map((word) => ({ word, help: "" }));
   } catch {
     return [];
   }
-}
-
-function namesOf(kind: "services" | "nodes" | "secrets" | "configs" | "networks"): NameSource {
-  return async (session) => {
-    const found: Named[] = await session.client[kind].list();
-    return found.flatMap(
-      ({ Name, Spec, Description }) => Name ?? Description?.Hostname ?? Spec?.Name ?? [],
-    );
-  };
 }

@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { isReleaseInProgress } from "../../api/wire/release.ts";
+import { ClusterError } from "../../base/errors.ts";
 import { changesBetween } from "../../project/plan/object-changes.ts";
 import { invalid } from "../../project/values/values.ts";
 import { redactDiff, type ValueFlags, withValueFlag } from "../output/redact-values.ts";
@@ -93,7 +94,10 @@ async function history(
   }
   if (number === undefined) {
     if (releases.length === 0)
-      throw new Error(`stack ${stack} has no releases; \`skep deploy\` makes them`);
+      throw new ClusterError(
+        "NOT_FOUND",
+        `stack ${stack} has no releases; \`skep deploy\` makes them`,
+      );
     const currentRelease = releases.find(({ State }) => State === "deployed");
     const isServing =
       currentRelease !== undefined &&

@@ -5,6 +5,7 @@ import { hasReason, ignoring } from "../../client/routes/api-error.ts";
 import { checkAllExist } from "../input/check-all-exist.ts";
 import { confirm } from "../input/confirm.ts";
 import { pause } from "../pause.ts";
+import { suggestNames } from "../project/name-suggestions.ts";
 import { type ProjectFlags, resolveStackName, withProjectFlags } from "../project/open-project.ts";
 import { retryFor } from "../retry-request.ts";
 import { hasEnded } from "../rollout/evaluate-service.ts";
@@ -73,7 +74,7 @@ export async function removeStack(
   await removeReleases(session, name);
   const objects = await listStackObjects(session, name);
   if (objects.length === 0) {
-    session.print(`Nothing found in stack: ${name}`);
+    await printNothingFound(session, name);
     await printRetainedVariables(session, name);
     await warnOfRemovedStack(session, name);
     return [];
@@ -144,6 +145,12 @@ async function confirmDeletion(
   await confirm(`Remove ${stacks}, and delete the volumes and variables for good?`, flags);
 }
 
+async function printNothingFound(session: Session, name: string): Promise<void> {
+  session.print(`Nothing found in stack: ${name}`);
+  const hint = await suggestNames(session, [{ name, kinds: ["stack"] }]);
+  if (hint !== "") session.warn(`there is no stack ${name}${hint}`);
+}
+
 // The leader performs the removal, so that it completes even if this command is interrupted.
 async function removeWithVolumes(session: Session, name: string): Promise<void> {
   const serviceNames = (await listStackServices(session, name)).map(({ Spec }) => Spec.Name);
@@ -155,7 +162,7 @@ async function removeWithVolumes(session: Session, name: string): Promise<void> 
   await removeStackAndVolumes(session, name);
   await warnOfRemovedStack(session, name);
   const after = await describeResources(session, name, mounted);
-  if (before.size === 0) session.print(`Nothing found in stack: ${name}`);
+  if (before.size === 0) await printNothingFound(session, name);
   for (const part of before) session.print(`${after.has(part) ? "Keeping" : "Removed"} ${part}`);
   if (after.size > 0)
     session.print(

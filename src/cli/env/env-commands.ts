@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
-import { invalidArgument } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { byText } from "../../base/lists.ts";
 import { abbreviateNames } from "../../project/undo-checks/finding.ts";
 import { noInputs } from "../../project/variables/changed-inputs.ts";
@@ -10,6 +10,7 @@ import { storedNames } from "../../project/variables/stored-files.ts";
 import { diffSession } from "../deploy/diff-json.ts";
 import { parseWaitTimeout, retryIfStackChanged, withReleaseFlags } from "../deploy/submit.ts";
 import { confirm } from "../input/confirm.ts";
+import { suggestNames, warnIfUnknown } from "../project/name-suggestions.ts";
 import { type ProjectFlags, projectStack, withProjectFlags } from "../project/open-project.ts";
 import { collect, type ListingFlags, type OpenSession, type Session } from "../session.ts";
 import { formatHelp } from "../text/list.ts";
@@ -96,8 +97,10 @@ async function runEnvChange(
     // `Marks` records the last `env set` or `env unset` of each variable, including removed ones.
     const isEmpty =
       storedNames(values).length + Object.keys(values.Imports?.Marks ?? {}).length === 0;
-    if (command.kind === "clear" && isEmpty)
+    if (command.kind === "clear" && isEmpty) {
+      await warnIfUnknown(session, "stack", stack);
       return session.print(`Stack ${stack} has no stored variables.`);
+    }
     const hasNoRelease = values.Release === 0;
     if (flags.projectName && isEmpty && hasNoRelease) await confirmNewStack(session, stack, flags);
     await applyChange(session, target, command, flags);
@@ -110,8 +113,9 @@ async function confirmNewStack(session: Session, stack: string, flags: Flags): P
     (await session.client.services.list()).flatMap(({ Spec }) => Spec.Labels[stackLabel] ?? []),
   );
   if (stacks.has(stack) || stacks.size === 0) return;
+  const hint = await suggestNames(session, [{ name: stack, kinds: ["stack"] }]);
   session.warn(
-    `there is no stack ${stack}, so only its first deploy and --env-from get these variables; the stacks are ${abbreviateNames([...stacks].sort(byText))}. If the name is mistyped, \`skep env unset --all -p ${stack}\` takes them back`,
+    `there is no stack ${stack}, so only its first deploy and --env-from get these variables; the stacks are ${abbreviateNames([...stacks].sort(byText))}. If the name is mistyped, \`skep env unset --all -p ${stack}\` takes them back${hint}`,
   );
   if (!flags.dryRun) await confirm(`Store them under the name ${stack}?`, flags);
 }
@@ -135,7 +139,10 @@ function unsetCommand(
   ];
   const unknown = names.filter((name) => !known.includes(name));
   if (unknown.length > 0)
-    throw new Error(`stack ${stack} has no variable ${unknown.join(", ")}, so nothing was changed`);
+    throw new ClusterError(
+      "NOT_FOUND",
+      `stack ${stack} has no variable ${unknown.join(", ")}, so nothing was changed`,
+    );
   return { kind: "unset", names: [...new Set(names)], fromFiles };
 }
 

@@ -8,6 +8,7 @@ import { storedNames } from "../../project/variables/stored-files.ts";
 import { mayDeploy } from "../deploy/authorize.ts";
 import { formatAge, parseTime } from "../output/units.ts";
 import { readNodeCapabilities } from "../project/load-project.ts";
+import { warnIfUnknown } from "../project/name-suggestions.ts";
 import type { ListingFlags, Session } from "../session.ts";
 import { printList } from "../session.ts";
 import { listStackServices } from "../stacks/stack-state.ts";
@@ -42,6 +43,7 @@ export async function listVariables(
   });
   const stack = await findStack();
   const variables = await session.client.variables.list(stack).catch(explainOldSwarm);
+  if (variables.length === 0) await warnIfUnknown(session, "stack", stack);
   // Scripts pass the names of `--quiet` to `skep env unset`, so it lists only stored variables.
   const details = flags.quiet ? {} : await readDetails(session, stack);
   const rows = variableRows({ variables, ...details })

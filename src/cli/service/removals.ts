@@ -17,8 +17,8 @@ interface Removal {
   /** The pattern of a valid value, and its description in errors. */
   readonly pattern: RegExp;
   readonly wanted: string;
-  /** The keys that the service has. Absent for networks, which the daemon resolves. */
-  readonly existingKeys?: (spec: ServiceSpecJson) => readonly (string | undefined)[] | undefined;
+  /** The keys that the service has. */
+  readonly existingKeys: (spec: ServiceSpecJson) => readonly (string | undefined)[] | undefined;
   /** Extracts the key from a flag value, such as "db" from "db:10.0.0.5". */
   readonly keyOf?: (text: string) => string;
 }
@@ -77,7 +77,10 @@ const removals: Readonly<Record<Exclude<RemovalFlag, "publishRm">, Removal>> = {
     wanted: "the target of a mount, an absolute path",
     existingKeys: (spec) => containerOf(spec).Mounts?.map(({ Target }) => Target),
   },
-  networkRm: nameSyntax,
+  networkRm: {
+    ...nameSyntax,
+    existingKeys: ({ TaskTemplate }) => TaskTemplate.Networks?.map(({ Target }) => Target),
+  },
   placementPrefRm: {
     pattern: /^spread=./,
     wanted: "spread=node.labels.KEY",
@@ -124,7 +127,6 @@ export function unusedRemovals(before: ServiceSpecJson, flags: ServiceFlags): st
     warnings.push(`${flag} ${text}: the service has no such item, so nothing was removed`);
   };
   for (const { flag, texts, existingKeys, keyOf } of usedRemovals(flags)) {
-    if (existingKeys === undefined) continue;
     const values = existingKeys(before) ?? [];
     for (const text of texts) {
       if (!values.includes(keyOf?.(text) ?? text)) warn(flag, text);

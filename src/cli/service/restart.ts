@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
-import { invalidArgument } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { byText } from "../../base/lists.ts";
 import { invalid } from "../../project/values/values.ts";
 import { Interrupted } from "../exit-code.ts";
@@ -57,7 +57,10 @@ async function listRunningServices(session: Session, flags: ProjectFlags): Promi
     )
     .map(({ Spec }) => Spec.Name);
   if (names.length > 0) return names.sort(byText);
-  throw new Error(`stack ${stack} has no running service; \`skep deploy\` starts it`);
+  throw new ClusterError(
+    "NOT_FOUND",
+    `stack ${stack} has no running service; \`skep deploy\` starts it`,
+  );
 }
 
 async function restart(

@@ -26,10 +26,7 @@ import { checkRemovals, hostNameOf, isRemovedPort } from "./removals.ts";
 import { applySwapFlags } from "./swap-flags.ts";
 import { applyTaskFlags, applyUpdateFlags } from "./task-flags.ts";
 
-/**
- * The service's spec with the changes of `service update`. `flags.networkRm` must hold network IDs, like the
- * spec.
- */
+/** The service's spec with the changes of `service update`. The flags must have passed `resolveRemovals`. */
 export function updatedSpec(
   before: ServiceSpecJson,
   flags: ServiceFlags,

@@ -27,6 +27,7 @@ import { setReplicas } from "./mode.ts";
 import { pinImage } from "./pin-image.ts";
 import { checkDaemonHasFlags, withSeccompFiles } from "./privilege-flags.ts";
 import { unusedRemovals } from "./removals.ts";
+import { resolveRemovals } from "./resolve-removals.ts";
 import { parseSwap } from "./swap-flags.ts";
 import { updatedSpec } from "./update-spec.ts";
 
@@ -71,11 +72,14 @@ export async function changeService(
   checkUpdate(flags);
   const securityOptAdd = await withSeccompFiles("--security-opt-add", flags.securityOptAdd);
   const envAdd = flags.envAdd?.map((text) => withClientValue(text, process.env));
-  const networkRm = flags.networkRm && (await networkIds(session, flags.networkRm));
-  const resolvedFlags = { ...flags, ...defined({ envAdd, networkRm, securityOptAdd }) };
   await checkDaemonHasFlags(session.client, flags);
   const files = await resolveFiles(session, "-add", flags.secretAdd, flags.configAdd);
   const service = await session.client.services.inspect(name);
+  const resolvedFlags = {
+    ...flags,
+    ...defined({ envAdd, securityOptAdd }),
+    ...(await resolveRemovals(session, service.Spec, flags)),
+  };
   for (const warning of unusedRemovals(service.Spec, resolvedFlags)) session.warn(warning);
   const update = await prepareUpdate(
     session,
@@ -254,16 +258,6 @@ async function resolveFiles(
     configs.push(configReference({ ...request, source: Spec.Name }, ID));
   }
   return { secrets, configs };
-}
-
-async function networkIds(session: Session, names: readonly string[]): Promise<string[]> {
-  const ids: string[] = [];
-  for (const name of names) {
-    const { Id, Driver } = await session.client.networks.inspect(name);
-    // Each node has its own ID for the host's network, so services refer to it by name.
-    ids.push(Driver === "host" ? "host" : Id);
-  }
-  return ids;
 }
 
 // Empty lines and lines that begin with "#" are skipped.

@@ -3,9 +3,10 @@ import { clausesOf } from "../../base/message-layout.ts";
 import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { parseDuration } from "../../project/values/values.ts";
-import { suggestServices } from "../project/service-suggestions.ts";
+import { suggestNames } from "../project/name-suggestions.ts";
 import { fullServiceNames, fullVolumeNames, serviceStacks } from "../project/short-names.ts";
 import type { OpenSession, Session } from "../session.ts";
+import type { ObjectKind } from "../stacks/object-names.ts";
 import { listVolumesIfSupported } from "../volumes/volume-calls.ts";
 
 interface SilenceFlags {
@@ -17,6 +18,7 @@ interface SilenceFlags {
 const nameHelp = "the name of a node, service, volume, site or stack (default: any)";
 const kindHelp = 'a kind of problem, as "skep status" shows it (default: any)';
 const explain = explainOldDaemon("skep swarm silence");
+const kinds: readonly ObjectKind[] = ["node", "stack", "service", "volume", "route"];
 
 /** Adds `skep swarm silence` and `unsilence`. */
 export function addSilenceCommands(swarm: Command, open: OpenSession): void {
@@ -40,7 +42,7 @@ export function addSilenceCommands(swarm: Command, open: OpenSession): void {
           .catch(explain);
         if (Name && Problems.length === 0 && !(await isKnown(session, Name)))
           session.warn(
-            `no node, service, volume, site or stack is named ${Name} at the moment${await suggestServices(session, [Name])}`,
+            `no node, service, volume, site or stack is named ${Name} at the moment${await suggestNames(session, [{ name: Name, kinds }])}`,
           );
         session.print(
           `The silence lasts for ${time}. It covers ${Problems.length > 0 ? "these problems:" : "no problem at the moment."}`,

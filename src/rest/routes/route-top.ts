@@ -1,4 +1,5 @@
-import { routeName, routeNameIn } from "../../api/syntax/routes/route-text.ts";
+import { routeName } from "../../api/syntax/routes/route-text.ts";
+import { routesAt } from "../../api/syntax/routes/routes-at.ts";
 import { topLimits } from "../../api/syntax/routes/top-limits.ts";
 import type { RequestCountsJson, RouteTopJson } from "../../api/wire/route.ts";
 import { must } from "../../base/assert.ts";
@@ -45,29 +46,6 @@ export async function routeTop(
     ...listsJson(top, limit),
     Warnings: warnings,
   } satisfies RouteTopJson);
-}
-
-/**
- * Finds all routes of "HOST", or the longest-prefix route of "HOST/PATH". A host without routes falls back to a
- * wildcard.
- */
-export function routesAt<T extends Pick<ListedRoute, "route">>(
-  routes: readonly T[],
-  address: string,
-): T[] {
-  // Strip the scheme, port, query and fragment.
-  const text = address.replace(/^https?:\/\/|:\d+|[?#].*/g, "");
-  const [host = "", ...segments] = routeNameIn(text).split("/");
-  const routesOfHost = (name: string) => routes.filter(({ route }) => route?.host === name);
-  const exactRoutes = routesOfHost(host);
-  const wildcardHost = host.replace(/^[^.]+/, "*");
-  const hostRoutes = exactRoutes.length > 0 ? exactRoutes : routesOfHost(wildcardHost);
-  if (!text.includes("/")) return hostRoutes;
-  // Builds "/a/b/". The trailing slash makes a prefix match only whole segments.
-  const path = ["", ...segments, ""].join("/");
-  const matching = hostRoutes.filter(({ route }) => path.startsWith(`${route?.path}/`));
-  const longest = Math.max(...matching.map(({ route }) => route?.path.length ?? 0));
-  return matching.filter(({ route }) => route?.path.length === longest);
 }
 
 async function findRoutes(cluster: ClusterApi, name: string): Promise<ListedRoute[]> {

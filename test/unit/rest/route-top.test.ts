@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parseRoutes, routeName } from "../../../src/api/syntax/routes/route-text.ts";
-import { routesAt } from "../../../src/rest/routes/route-top.ts";
+import { routesAt } from "../../../src/api/syntax/routes/routes-at.ts";
 
 describe("the routes that a name stands for", () => {
   const routes = parseRoutes("a.test:80;a.test/api:80;*.b.test:80;own.b.test/x:80").map(

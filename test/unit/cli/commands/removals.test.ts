@@ -57,7 +57,7 @@ describe("the removals of service update", () => {
     };
     assert.deepEqual(
       unusedRemovals(before, flags).map((text) => text.split(":")[0]),
-      ["--env-rm B", "--label-rm color", "--publish-rm 81"],
+      ["--env-rm B", "--label-rm color", "--network-rm any", "--publish-rm 81"],
     );
   });
 });
