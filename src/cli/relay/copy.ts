@@ -5,6 +5,7 @@ import { json } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import type { Command } from "commander";
 import { errnoCode, invalidArgument } from "../../base/errors.ts";
+import { hasReason, hasStatus } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
 import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { fullVolumeNames } from "../project/short-names.ts";
@@ -76,7 +77,10 @@ async function copy(open: OpenSession, from: string, to: string, flags: CopyFlag
     const [volume = name] = await fullVolumeNames(open, [name], flags);
     const request = volumeRequester(session, volume, { node: flags.node, copy });
     const inVolume = posix.resolve(`/${subpath}`);
-    const stats = (await json(request("stat", inVolume))) as {
+    const stats = (await json(request("stat", inVolume)).catch(async (error: unknown) => {
+      await checkNames(session, volume, flags.node);
+      throw error;
+    })) as {
       IsFolder: boolean;
       Size: number;
     } | null;
@@ -95,6 +99,14 @@ async function copy(open: OpenSession, from: string, to: string, flags: CopyFlag
     throw invalidArgument(message);
   }
   progress.end(target?.path ?? to);
+}
+
+// A relay reports its failure as plain text. Throws status 404 if an unknown name is the cause.
+async function checkNames({ client }: Session, volume: string, node?: string): Promise<void> {
+  const lookup = node ? client.nodes.inspect(node) : client.clusterVolumes.inspect(volume);
+  await lookup.catch((error: unknown) => {
+    if (hasReason(error, "no-volume") || (node && hasStatus(error, 404))) throw error;
+  });
 }
 
 type Remote = CopyEndpoint & { readonly inVolume: string; readonly request: VolumeRequest };

@@ -357,7 +357,9 @@ describe("the console's service page, terminal and stack editor", function () {
     it("offers a deployer the changes of their own stack", async () => {
       await becomeUser("storekeeper");
       for (const [path, text, want] of [
-        ["services/store_web", "store_web.1", /^Change image,Restart,.*Scale,Set autoscaling$/],
+        // The right for the routes of store_web is missing.
+        ["services/store_web", "store_web.1", /^Scale$/],
+        ["services/store_db", "store_db.1", /^Change image,Restart,.*Scale,Set autoscaling$/],
         ["nodes/h2", "Labels", /^$/],
         ["stacks", "store_web", /^New stack$/],
         ["stacks/store", "API_KEY", /Remove,Roll back,Show and edit$/],

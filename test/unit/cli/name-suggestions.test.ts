@@ -16,8 +16,6 @@ type Kind = keyof typeof names;
 
 /** These take the name of a stack that need not exist yet. */
 const forNewStacks = ["deploy", "stack deploy", "stack config", "stack diff", "env import"];
-/** The fake node relays nothing. */
-const needsRealNode = ["volume cp"];
 /** What a command needs besides its required arguments to get as far as the daemon. */
 const moreWords: Readonly<Record<string, readonly string[]>> = {
   "env unset": ["A"],
@@ -68,6 +66,7 @@ describe("a mistyped name", () => {
     ["stack rm other", 0, /^Nothing found in stack: other$/],
     ["stack history blog", 1, /makes them$/],
     ["swarm silence hots1", 0, /Did you mean the node host1\?/],
+    ["volume cp blog_dtaa:/a .", 1, /Did you mean the volume blog_data\?/],
     ["timeline blgo", 1, /Did you mean the stack blog\?/],
     ["node inspect host1 hots1", 1, /not found\n {2}Did you mean the node host1\?$/],
     ["service ps -p blgo web", 1, /not found\n {2}Did you mean the stack blog\?$/],
@@ -101,7 +100,7 @@ describe("a mistyped name", () => {
 async function linesWithTypo(kind: Kind): Promise<string[][]> {
   const lines: string[][] = [];
   for (const { path, command } of await allCommands()) {
-    if ([...forNewStacks, ...needsRealNode].includes(path)) continue;
+    if (forNewStacks.includes(path)) continue;
     const { registeredArguments: all, options } = command;
     const line = (flags: readonly string[], mistyped?: Argument) => [
       ...path.split(" "),
@@ -127,5 +126,6 @@ function wordFor(argument: Argument, isShort: boolean): string {
   const name = Object.entries(names).find(([each]) => kind.includes(each))?.[1];
   const word = isShort ? name?.replace("blog_", "") : name;
   if (kind.includes("=")) return `${word}=1`;
+  if (kind === "source") return `${isShort ? "data" : names.volume}:/a`;
   return word ?? (kind === "variable" ? "A=1" : "80");
 }
