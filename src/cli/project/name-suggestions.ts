@@ -3,7 +3,7 @@ import { isClusterError } from "../../base/errors.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { serviceNameOf } from "../../project/names.ts";
 import type { OpenSession, Session } from "../session.ts";
-import { type ObjectKind, objectNames } from "../stacks/object-names.ts";
+import { type ObjectKind, objectNames, suggestionLine } from "../stacks/object-names.ts";
 import { similarNames } from "../text/similar-names.ts";
 import { type ProjectFlags, projectStack } from "./open-project.ts";
 import { serviceStacks } from "./short-names.ts";
@@ -55,17 +55,6 @@ export async function suggestNames(
   return ofProject || [...new Set(lines)].join("");
 }
 
-/** Warns if there is no such object. For commands that succeed anyway, and would make it look like an empty one. */
-export async function warnIfUnknown(
-  session: Session,
-  kind: ObjectKind,
-  name: string,
-): Promise<void> {
-  const existing = await objectNames[kind](session).catch(() => [name]);
-  if (existing.includes(name)) return;
-  session.warn(`there is no ${kind} ${name}${suggestionLine(kind, similarNames(name, existing))}`);
-}
-
 /** The kinds of object that an argument takes, according to its name or else its description. */
 function argumentKinds(name: string, description = ""): ObjectKind[] {
   const kindsIn = (text: string) =>
@@ -113,10 +102,6 @@ async function readMatcher(session: Session, kind: ObjectKind, stack?: string): 
     const inProject = similarNames(name, projectServices);
     return inProject.length > 0 ? inProject : similarNames(name, all);
   };
-}
-
-function suggestionLine(kind: ObjectKind, names: readonly string[]): string {
-  return names.length > 0 ? `\n  Did you mean the ${kind} ${names.join(" or ")}?` : "";
 }
 
 function hasCause(error: unknown, matches: (cause: unknown) => boolean): boolean {

@@ -1,5 +1,6 @@
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { Session } from "../session.ts";
+import { similarNames } from "../text/similar-names.ts";
 
 /** Lists the names of one kind of object. The daemon leaves out those that the user may not see. */
 export type NameSource = (session: Session, signal?: AbortSignal) => Promise<readonly string[]>;
@@ -43,6 +44,22 @@ export const objectNames = {
 } satisfies Record<string, NameSource>;
 
 export type ObjectKind = keyof typeof objectNames;
+
+/** Warns if there is no such object. For commands that succeed anyway, and would make it look like an empty one. */
+export async function warnIfUnknown(
+  session: Session,
+  kind: ObjectKind,
+  name: string,
+): Promise<void> {
+  const existing = await objectNames[kind](session).catch(() => [name]);
+  if (existing.includes(name)) return;
+  session.warn(`there is no ${kind} ${name}${suggestionLine(kind, similarNames(name, existing))}`);
+}
+
+/** The line to append to a message about an unknown name, or "" without similar `names`. */
+export function suggestionLine(kind: ObjectKind, names: readonly string[]): string {
+  return names.length > 0 ? `\n  Did you mean the ${kind} ${names.join(" or ")}?` : "";
+}
 
 function unique(names: readonly string[]): string[] {
   return [...new Set(names)];

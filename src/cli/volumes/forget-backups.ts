@@ -1,6 +1,6 @@
 import { ClusterError } from "../../base/errors.ts";
-import { warnIfUnknown } from "../project/name-suggestions.ts";
 import type { Session } from "../session.ts";
+import { warnIfUnknown } from "../stacks/object-names.ts";
 import { requiringSupport, requiringVolumeSupport } from "./older-versions/unknown-routes.ts";
 
 /** Runs `volume forget`. */
