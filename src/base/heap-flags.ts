@@ -51,6 +51,8 @@ const largeClusterHandles = 500;
 const largeClusterGrowthPercent = 30;
 /** The number of full collections after which V8 discards the bytecode of a function that has not run. */
 const bytecodeAge = { short: 2, default: 6 };
+/** V8's baseline compiler and its top tier. Without them, the interpreter and Maglev remain. */
+const optionalCompilers = ["sparkplug", "turbofan"];
 
 /** A process becomes busy when the bucket has filled to `busyCpuMs`, and stays busy until it is empty. */
 export function nextLoad(load: Load, cpuMs: number, elapsedMs: number): Load {
@@ -77,13 +79,13 @@ export function v8FlagsFor(state: ProcessState): readonly string[] {
     // The maximum size of the young generation is fixed at startup, but a factor of 1 keeps it from growing.
     `--semi-space-growth-factor=${savesMemory ? 1 : 2}`,
     `--bytecode-old-age=${bytecodeAge[age]}`,
-    booleanFlag("turbofan", !savesMemory),
+    ...optionalCompilers.map((name) => booleanFlag(name, !savesMemory)),
   ];
 }
 
 /**
- * Leaves out the flags that `options`, the options of Node, have set. Also leaves TurboFan alone if they restrict the
- * compilers, or if there is no Maglev to optimize in its place.
+ * Leaves out the flags that `options`, the options of Node, have set. Also leaves the compilers alone if the options
+ * restrict them, or if there is no Maglev.
  */
 export function adjustableFlags(
   flags: readonly string[],
@@ -92,7 +94,8 @@ export function adjustableFlags(
 ): readonly string[] {
   const fixed = new Set(options.map(flagName));
   const compilerOptions = ["jitless", "lite-mode", "opt", "max-opt", "maglev"];
-  if (!hasMaglev || compilerOptions.some((name) => fixed.has(name))) fixed.add("turbofan");
+  if (!hasMaglev || compilerOptions.some((name) => fixed.has(name)))
+    for (const name of optionalCompilers) fixed.add(name);
   return flags.filter((flag) => !fixed.has(flagName(flag)));
 }
 

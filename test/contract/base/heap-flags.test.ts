@@ -20,12 +20,14 @@ describe("V8's flags", () => {
     "--optimize-for-size",
     "--semi-space-growth-factor=1",
     `--bytecode-old-age=${age}`,
+    "--no-sparkplug",
     "--no-turbofan",
   ];
   const forSpeed = [
     "--no-optimize-for-size",
     "--semi-space-growth-factor=2",
     "--bytecode-old-age=6",
+    "--sparkplug",
     "--turbofan",
   ];
   const never = 2147483647;
