@@ -1,7 +1,7 @@
 import { homedir } from "node:os";
 import { resolve } from "node:path";
 import type { Problems, SourceLocation } from "../problems.ts";
-import { intendedRestriction } from "../values/protective-options.ts";
+import { resemblesReadOnly } from "../values/protective-options.ts";
 import { seccompFileOf } from "../values/security-options.ts";
 import { parseShortPort } from "./short-ports.ts";
 import { parseShortVolume } from "./short-volumes.ts";
@@ -161,7 +161,7 @@ class LongForms {
       const { location } = item;
       const onUnknown = (option: string) => {
         const message = `"${text}": "${option}" is not a mount option`;
-        if (intendedRestriction(option) === "ro")
+        if (resemblesReadOnly(option))
           this.#problems.drop({ location, message: `${message}; did you mean ro?` });
         else
           this.#problems.warn(location, `${message}, and is ignored; write options such as ro,z`);

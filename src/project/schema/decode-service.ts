@@ -33,7 +33,7 @@ import { decodersOf } from "../fields/field-keys.ts";
 import { lenient, lenientInStacks } from "../fields/lenient.ts";
 import { containerFields } from "../fields/service-fields.ts";
 import { recursiveWords } from "../values/bind-recursive.ts";
-import { intendedRestriction } from "../values/protective-options.ts";
+import { resemblesReadOnly } from "../values/protective-options.ts";
 import { autoscale } from "./decode-autoscale.ts";
 import { deploy, healthcheck } from "./decode-deploy.ts";
 import { privilegeDecoders } from "./decode-privileges.ts";
@@ -126,15 +126,14 @@ const tmpfs: Decode<string> = decoder(
     const item = readTmpfsItem(mount);
     for (const option of item?.unknown ?? []) {
       const known = `ro, size, mode, and others such as ${tmpfsOptionExamples}`;
-      const intended = intendedRestriction(option);
       const { location } = tree;
-      if (intended === undefined)
-        problems.warn(location, `${path}: the option ${option} is ignored; a tmpfs takes ${known}`);
-      else
+      if (resemblesReadOnly(option))
         problems.drop({
           location,
-          message: `${path}: ${option} is not an option; did you mean ${intended}?`,
+          message: `${path}: ${option} is not an option; did you mean ro?`,
         });
+      else
+        problems.warn(location, `${path}: the option ${option} is ignored; a tmpfs takes ${known}`);
     }
     if (item !== undefined) return mount;
     problems.error(

@@ -53,7 +53,8 @@ table("invalid entries that may protect something", planEntries, {
   ],
   "a misspelled ro": [{ keys: "volumes: ['/a:/a:read-only']" }, refuses(/did you mean ro\?/)],
   "ro in upper case": [{ keys: "volumes: ['/a:/a:RO']" }, refuses(/did you mean ro\?/)],
-  "the misspelled size of a tmpfs": [{ keys: "tmpfs: /a:Size=1m" }, refuses(/did you mean size\?/)],
+  "the misspelled size of a tmpfs": [{ keys: "tmpfs: /a:Size=1m" }, warns(/Size=1m is ignored/)],
+  "a misspelled ro of a tmpfs": [{ keys: "tmpfs: /a:readonl" }, refuses(/did you mean ro\?/)],
   "a misspelled mode for submounts": [
     { keys: bind("disable"), purpose },
     refuses(/must be one of/),
