@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { OnUndo } from "../../project/schema/decode-objects.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
+import type { Finding } from "../../project/undo-checks/finding.ts";
 import {
   manualChangeFindings,
   manualChangesSinceDeploy,
@@ -25,12 +26,13 @@ export function withDropFlag(command: Command): Command {
 
 /** Detects which changes by other people a deploy from a checkout would undo. */
 export interface UndoGuard {
-  /** The `x-skep-on-undo` of the compose files: ask, warn or refuse. */
+  /** The `x-skep-on-undo` of the compose files. */
   readonly setting: OnUndo | undefined;
   readonly releases: readonly ReleaseJson[];
   /** False if nothing could be undone, in which case no dry run is needed. */
   readonly hasCandidates: boolean;
-  undoneBy(planned: ReleaseJson): string[];
+  /** The texts are whole sentences. */
+  undoneBy(planned: ReleaseJson): Finding[];
 }
 
 export function undoGuard(
@@ -53,7 +55,8 @@ export function undoGuard(
         ...manualChangeFindings(changes, planned),
         ...replaced.map(({ finding }) => finding),
       ];
-      return [...new Set(undone.map(({ text }) => `this deploy ${text}`))];
+      const byText = new Map(undone.map((finding) => [finding.text, finding]));
+      return [...byText].map(([text, finding]) => ({ ...finding, text: `this deploy ${text}` }));
     },
   };
 }

@@ -132,17 +132,18 @@ export async function submitRelease(
   // Nobody can be asked, and no local finding can refuse the release. The leader's own findings need no dry run.
   if (!dryRun && !canAsk && !mayRefuse) {
     const created = await guardedWrite(session, flags, (extras) => send(false, extras), options);
-    for (const text of undoneBy(created)) session.warn(text);
+    for (const { text } of undoneBy(created)) session.warn(text);
     return created;
   }
   // `unreviewed` and `reviewed` are request options that tell the leader whether the user has seen its findings.
   const planned = await send(true, unreviewed);
   const { Unchanged, Findings = [], DataChanges: dataChanges = [] } = planned;
-  const undone = undoneBy(planned).map((Text) => ({
+  const undone = undoneBy(planned).map(({ text, isOptIn = false }) => ({
     Kind: "undo",
     Stack: stack,
-    Text,
+    Text: text,
     Advice: "",
+    isOptIn,
   }));
   if (!dryRun) for (const text of dataChanges) session.warn(text);
   const needsConfirmation = dataChanges.length > 0 || (mountsMissingVolume && !Unchanged);

@@ -13,7 +13,7 @@ export function withChangeGuardFlags(command: Command): Command {
   return command
     .option(
       "--on-undo <action>",
-      "ask, warn or refuse if the change guard detects a harmful change (default: x-skep-on-undo, or else ask, which only warns without a terminal)",
+      "ask, warn, refuse or refuse-all if the change guard detects a harmful change (default: x-skep-on-undo, or else ask, which only warns without a terminal)",
       (text) => parseChoice("--on-undo", text, onUndoChoices),
     )
     .option("-y, --yes", "do not ask for confirmation");
@@ -27,7 +27,11 @@ export interface GuardActionInputs {
   readonly canAsk: boolean;
   /** Whether the loss is the command's very purpose, as with `stop`. */
   readonly isRequested?: boolean;
+  /** Whether all findings are of kinds that only `refuse-all` refuses. */
+  readonly isOptIn?: boolean;
 }
+
+export type GuardAction = Exclude<OnUndo, "refuse-all">;
 
 /**
  * Chooses how to react when the change guard finds that a command would break or undo something. A project's `refuse`
@@ -38,7 +42,11 @@ export function chooseAction({
   setting = "ask",
   canAsk,
   isRequested,
-}: GuardActionInputs): OnUndo {
-  const action = flag ?? (setting === "refuse" && isRequested ? "ask" : setting);
-  return action === "ask" && !canAsk ? "warn" : action;
+  isOptIn,
+}: GuardActionInputs): GuardAction {
+  const choice = flag ?? setting;
+  if (choice === "warn") return "warn";
+  const refuses = choice === "refuse-all" || (choice === "refuse" && !isOptIn);
+  if (refuses && (flag !== undefined || !isRequested)) return "refuse";
+  return canAsk ? "ask" : "warn";
 }

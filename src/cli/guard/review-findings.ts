@@ -4,7 +4,7 @@ import { groupBy } from "../../base/lists.ts";
 import type { OnUndo } from "../../project/schema/decode-objects.ts";
 import { confirm, mayAsk } from "../input/confirm.ts";
 import type { Session } from "../session.ts";
-import { type ChangeGuardFlags, chooseAction } from "./choose-action.ts";
+import { type ChangeGuardFlags, chooseAction, type GuardAction } from "./choose-action.ts";
 import { fetchOnUndoSetting } from "./deployed-setting.ts";
 
 const wordings = {
@@ -12,6 +12,9 @@ const wordings = {
   deploy: { question: "Deploy anyway?", outcome: "nothing was deployed" },
   rollback: { question: "Roll back anyway?", outcome: "nothing was rolled back" },
 };
+
+/** `isOptIn` marks a finding of the client that only `refuse-all` refuses. */
+export type ReviewedFinding = GuardFindingJson & { readonly isOptIn?: boolean };
 
 export interface ReviewOptions {
   readonly noun?: keyof typeof wordings;
@@ -31,12 +34,12 @@ export interface ReviewOptions {
  */
 export async function reviewFindings(
   session: Session,
-  all: readonly GuardFindingJson[],
+  all: readonly ReviewedFinding[],
   flags: ChangeGuardFlags,
   { noun = "change", setting, requested = [], ignored = [], needsConfirmation }: ReviewOptions = {},
 ): Promise<void> {
   const findings = all.filter((finding) => !isAmong(ignored, finding));
-  const actions = new Set<OnUndo>();
+  const actions = new Set<GuardAction>();
   for (const [stack, stackFindings] of groupBy(findings, ({ Stack }) => Stack))
     actions.add(
       chooseAction({
@@ -44,6 +47,7 @@ export async function reviewFindings(
         setting: setting ?? (await fetchOnUndoSetting(session, stack)),
         canAsk: mayAsk(flags),
         isRequested: stackFindings.every((finding) => isAmong(requested, finding)),
+        isOptIn: stackFindings.every(({ isOptIn }) => isOptIn),
       }),
     );
   const { question, outcome } = wordings[noun];

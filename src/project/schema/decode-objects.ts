@@ -24,7 +24,7 @@ import { mountKinds, mountsKey } from "./project-paths.ts";
 
 /** The top-level key that selects what a deploy does if it would revert other people's changes. */
 export const onUndoKey = "x-skep-on-undo";
-export const onUndoChoices = ["ask", "warn", "refuse"] as const;
+export const onUndoChoices = ["ask", "warn", "refuse", "refuse-all"] as const;
 export type OnUndo = (typeof onUndoChoices)[number];
 
 // The second argument of `mapOf` is the default for a key without a value. That of `record` lists the keys that are

@@ -8,6 +8,8 @@ export interface Finding {
    * Completes the sentence "this deploy …": "replaces ./site.key, which ann@laptop sent". Contains names, never values.
    */
   readonly text: string;
+  /** Only `refuse-all` refuses it. Scripts rely on what `refuse` lets pass, so every new kind of finding needs this. */
+  readonly isOptIn?: boolean;
 }
 
 /** Abbreviates a list of names: "a, b and 3 more". */

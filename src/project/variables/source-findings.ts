@@ -21,6 +21,8 @@ export interface VariableChange {
   readonly isKnownSource: boolean;
   /** Whether the line is missing from this checkout's private copy of the file that supplied it. */
   readonly isLineMissing: boolean;
+  /** Whether the value changes in a private file that the last deploy had in another checkout's version. */
+  readonly replacesForeignFile: boolean;
   /** The `--env-file`s of the last deploy, if this deploy reads others, and so no longer finds the old value. */
   readonly previousEnvFiles: readonly string[] | undefined;
 }
@@ -99,8 +101,24 @@ export function variableFindings(stack: string, changes: readonly ReportedChange
     return {
       kind: isAboutFile ? "variable" : "sources",
       text: `${summaryOf(first, names)}; ${adviceOf(stack, first, names)}`,
+      isOptIn: [first, ...rest].every(isOptIn),
     };
   });
+}
+
+// `refuse` covers a forgotten input, the shell above an env file, and the replacement of another checkout's file.
+function isOptIn({ cause, from, replacesForeignFile }: ReportedChange): boolean {
+  switch (cause) {
+    case "missing-shell":
+    case "other-env-files":
+      return false;
+    case "shell":
+      return from === undefined || (from.kind === "store" && from.path === "");
+    case "private-file":
+      return !replacesForeignFile;
+    case "recorded-file":
+      return true;
+  }
 }
 
 function summaryOf({ cause, from, to }: ReportedChange, names: readonly string[]): string {

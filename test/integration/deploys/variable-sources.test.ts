@@ -14,7 +14,7 @@ function compose(stack: string, migration?: string): string {
     ? ", depends_on: { migrate: { condition: service_completed_successfully } }"
     : "";
   return `name: ${stack}
-x-skep-on-undo: refuse
+x-skep-on-undo: refuse-all
 services:
   web: { ${idle}, env_file: [defaults.env, .env]${waits} }
   ${migration ? job : ""}

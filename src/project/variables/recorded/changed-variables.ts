@@ -35,7 +35,10 @@ interface Scope {
   readonly names: readonly string[];
   readonly before: Definitions;
   readonly after: Definitions;
+  readonly oldFiles: readonly EnvFileCopy[];
   readonly files: readonly EnvFileCopy[];
+  /** Whether the last deploy would have recorded this variable, had its files defined it. */
+  wasUsed(name: string): boolean;
   readonly previousEnvFiles?: readonly string[];
 }
 
@@ -86,13 +89,14 @@ export function changedVariableSources(
     (path): Finding => ({
       kind: "variable",
       text: `has no values for ${path}, which the store no longer supplies; deploy with them, or store them again with \`skep env import\``,
+      isOptIn: true,
     }),
   );
   return [...findings, ...lost];
 }
 
 function changesIn(scope: Scope, deployer: Deployer): Change[] {
-  const { names, before, after, files } = scope;
+  const { names, before, after, oldFiles, files } = scope;
   const running = names.flatMap((name) => before(name)[0]?.source ?? []);
   // Whether the running source `a` is `b`, a file or the shell of this checkout. The file may have been renamed.
   const isSameSource = (a: VariableSource, b: VariableSource | undefined) =>
@@ -112,13 +116,21 @@ function changesIn(scope: Scope, deployer: Deployer): Change[] {
     const to = now?.source;
     const isInOldFile = ({ source }: { source: VariableSource }) =>
       source.kind !== "shell" && source.path === oldPath;
+    const isLineMissing = from?.kind === "private" && !after(name).some(isInOldFile);
+    const changedPath = to?.kind === "private" && !isLineMissing ? to.path : oldPath;
+    const owner = oldFiles.find(({ path }) => path === changedPath)?.copy?.Owner;
+    // An empty file has no owner, and neither has one that was inferred from an old release.
+    const isForeign = owner
+      ? owner !== gitOwner && !deployer.is(owner)
+      : owner === "" && from?.kind === "private";
     return {
       name,
       from,
       to,
       oldValue: old?.value,
       isKnownSource: running.some((source) => isSameSource(source, to)),
-      isLineMissing: from?.kind === "private" && !after(name).some(isInOldFile),
+      isLineMissing,
+      replacesForeignFile: isForeign && scope.wasUsed(name),
       previousEnvFiles: oldPath && !(now && isInOldFile(now)) ? scope.previousEnvFiles : undefined,
     };
   });
@@ -133,7 +145,9 @@ function referenceScope(previous: InputsJson, reading: Reading, exists: Exists):
     names: [...reading.referenced].filter(isProjectVariable),
     before: referenceDefinitions(previous, oldFiles),
     after: referenceDefinitions(reading.inputs, files),
+    oldFiles,
     files,
+    wasUsed: (name) => previous.Files.some(({ Text }) => Text.includes(name)),
     ...(!areSameEnvFiles(oldPaths, paths, exists) && { previousEnvFiles: oldPaths }),
   };
 }
@@ -157,7 +171,9 @@ function envFileScopes(
       names: [...new Set(names)].filter(isUsed),
       before: fileDefinitions(previous, oldFiles),
       after: fileDefinitions(inputs, files),
+      oldFiles,
       files,
+      wasUsed: () => true,
     };
   };
   const users = envFileUsers.map((service) => ({

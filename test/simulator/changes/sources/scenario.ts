@@ -71,7 +71,7 @@ export function filesOf(project: SourcesProject, commit: SourcesCommit): Record<
       : `env_file: defaults.env\n    environment: { ${references} }`;
   return {
     "compose.yaml": `name: shop
-x-skep-on-undo: ${project.refuses ? "refuse" : "ask"}
+x-skep-on-undo: ${project.refuses ? "refuse-all" : "ask"}
 services:
   migrate:
     build: app

@@ -323,7 +323,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
         { args: ["--project-name=a/b"], want: /"a\/b" cannot be the name of a stack/ },
       ],
       "--resolve-image": [bad("--resolve-image", "often", "always, changed, never")],
-      "--on-undo": [bad("--on-undo", "never", "ask, warn, refuse")],
+      "--on-undo": [bad("--on-undo", "never", "ask, warn, refuse, refuse-all")],
       "--build-arg": [bad("--build-arg", "=x", "key=value")],
       "--with-file": { none: "it needs a project: see test/unit/cli/env/previews.test.ts" },
       "--drop-file": { none: "only the cluster knows which files it keeps" },
@@ -381,7 +381,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
       "--cancel": [bad("--cancel", "last", "the number of a release")],
       "--to": [bad("--to", "last", "the number of a release")],
       "--wait-timeout": [bad("--wait-timeout", "soon", duration)],
-      "--on-undo": [bad("--on-undo", "never", "ask, warn, refuse")],
+      "--on-undo": [bad("--on-undo", "never", "ask, warn, refuse, refuse-all")],
     },
   },
   "service history": {
@@ -406,7 +406,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
         bad("--to", "0", "the number of a release"),
       ],
       "--wait-timeout": [bad("--wait-timeout", "soon", duration)],
-      "--on-undo": [bad("--on-undo", "never", "ask, warn, refuse")],
+      "--on-undo": [bad("--on-undo", "never", "ask, warn, refuse, refuse-all")],
     },
   },
   "stack diff": {

@@ -16,6 +16,16 @@ table("the response to a finding", chooseAction, {
   ],
   "a terminal asks about that": [{ canAsk: true, setting: "refuse", isRequested: true }, "ask"],
   "the flag refuses even that": [{ canAsk: false, flag: "refuse", isRequested: true }, "refuse"],
+  "refuse lets a script pass an opt-in finding": [
+    { canAsk: false, setting: "refuse", isOptIn: true },
+    "warn",
+  ],
+  "a terminal asks about it": [{ canAsk: true, flag: "refuse", isOptIn: true }, "ask"],
+  "refuse-all refuses it": [{ canAsk: false, setting: "refuse-all", isOptIn: true }, "refuse"],
+  "refuse-all still lets a script stop a service": [
+    { canAsk: false, setting: "refuse-all", isRequested: true },
+    "warn",
+  ],
 });
 
 interface Drain {

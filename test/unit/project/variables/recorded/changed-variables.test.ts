@@ -7,8 +7,10 @@ import { type Deploy, inputsAfter, readDeploy, services } from "./deploys.ts";
 /** Stands in for the number of releases that a stack retains. */
 const releasesMax = 3;
 
+type Deploys = readonly (Deploy & { readonly only?: string[] })[];
+
 // The findings of the last of these deploys.
-function findingsOf(deploys: readonly (Deploy & { readonly only?: string[] })[]): string {
+function findingsOf(deploys: Deploys) {
   const [earlier, now = {}] = [deploys.slice(0, -1), deploys.at(-1)];
   const last = inputsAfter(earlier);
   const releases = earlier
@@ -18,14 +20,18 @@ function findingsOf(deploys: readonly (Deploy & { readonly only?: string[] })[])
       State: "deployed" as const,
       Place: { Folder: by, FolderInRepository: "", RepositoryMarks: [] },
     }));
-  const findings = changedVariableSources(
+  return changedVariableSources(
     { reading: readDeploy(now, last), groups: [{ services, inputs: last ?? noInputs }] },
     now.only ?? services,
     deployerOf({ name: now.by ?? "ann", repoRoot: "/p" }, releases, last?.Files ?? []),
     () => false,
   );
-  return findings.map(({ text }) => text).join("\n");
 }
+
+const textsOf = (deploys: Deploys) =>
+  findingsOf(deploys)
+    .map(({ text }) => text)
+    .join("\n");
 
 const dotenv = (text: string, by = "ann") => ({ by, files: { ".env": text } });
 const apiEnv = (text: string, by = "ann") => ({ by, files: { "api.env": text } });
@@ -33,7 +39,7 @@ const envFile = (path: string, text: string) => ({ envFile: path, files: { [path
 const ci = { by: "CI:/1" };
 const imported = { imported: { ".env": "TAG=5", "api.env": "A=live" } };
 
-table("the guard reports", findingsOf, {
+table("the guard reports", textsOf, {
   "a forgotten env file": [
     [envFile("prod.env", "DB=a"), dotenv("DB=b")],
     /^takes DB from the private \.env, which the last deploy took from prod\.env of ann; to do as before, give `--env-file prod\.env`$/,
@@ -136,9 +142,9 @@ table("the guard reports", findingsOf, {
   ],
 });
 
-const passes = (...deploys: Parameters<typeof findingsOf>[0]) => [deploys, ""] as const;
+const passes = (...deploys: Deploys) => [deploys, ""] as const;
 
-table("the guard passes", findingsOf, {
+table("the guard passes", textsOf, {
   "the first deploy": passes(dotenv("DB=a")),
   "an edited file": passes(dotenv("DB=a"), ci, dotenv("DB=b")),
   "a line that is added to a file in use": passes(apiEnv("A=1"), ci, apiEnv("A=1\nB=1")),
@@ -184,3 +190,43 @@ table("the guard passes", findingsOf, {
   "a build's token": passes({ shell: { KEY: "token" } }, dotenv("KEY=mine", "bob")),
   "temporary files": passes(envFile("../t1", "DB=a"), envFile("../t2", "DB=b")),
 });
+
+const stored = { stored: { DB: "a" } };
+
+table(
+  "the mildest setting that refuses",
+  (deploys: Deploys) =>
+    findingsOf(deploys).map(({ isOptIn }) => (isOptIn ? "refuse-all" : "refuse")),
+  {
+    "a forgotten env file": [[envFile("prod.env", "DB=a"), dotenv("DB=b")], ["refuse"]],
+    "a forgotten shell variable": [[{ shell: { DB: "a" } }, {}], ["refuse"]],
+    "a shell that overrides a file": [[dotenv("DB=a"), { shell: { DB: "b" } }], ["refuse"]],
+    "a colleague's other value": [[dotenv("DB=a"), dotenv("DB=b", "bob")], ["refuse"]],
+    "a colleague's further line": [[apiEnv("A=1"), apiEnv("A=1\nB=1", "bob")], ["refuse"]],
+    "a colleague's missing line": [[apiEnv("A=1\nB=1"), apiEnv("A=1", "bob")], ["refuse"]],
+    "a colleague's first private file": [[ci, apiEnv("A=1")], ["refuse-all"]],
+    "a line that a file adds to an import": [
+      [
+        { ...imported, ...ci },
+        { ...imported, ...apiEnv("A=dev\nDEBUG=1") },
+      ],
+      ["refuse-all"],
+    ],
+    "a colleague's line in the file that one has changed last": [
+      [apiEnv("A=1\nB=1"), apiEnv("A=2\nB=1", "bob"), apiEnv("A=2\nB=2", "bob")],
+      ["refuse-all"],
+    ],
+    "a value that the shell adds": [[ci, { shell: { DB: "a" } }], ["refuse-all"]],
+    "a shell that overrides the store": [
+      [
+        { ...ci, ...stored },
+        { ...stored, shell: { DB: "b" } },
+      ],
+      ["refuse-all"],
+    ],
+    "the loss of a removed import": [
+      [{ ...ci, imported: { ".env": "TAG=5" } }, ci],
+      ["refuse-all"],
+    ],
+  },
+);
