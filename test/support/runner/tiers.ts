@@ -68,6 +68,7 @@ export const ciFiles = [
   "integration/services/service-logs",
   "integration/upgrades/features",
   "integration/upgrades/previous-release",
+  "integration/upgrades/previous-script",
   "integration/volumes/simulated-scenarios",
   "integration/volumes/volume-move",
 ];
