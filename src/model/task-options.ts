@@ -60,9 +60,29 @@ const syntax: Readonly<Record<OptionKey, Syntax>> = {
 
 const optionKeys = Object.keys(syntax) as readonly OptionKey[];
 
-/** The labels of the options that grant no access to the host, and which deployers may therefore set. */
+/** Who may set each option. Only one that grants no access to the host may be open to deployers. */
+const access: Readonly<Record<OptionKey, "deployers" | "admins">> = {
+  cpu_shares: "deployers",
+  cpuset: "deployers",
+  mem_reservation: "deployers",
+  memswap_limit: "deployers",
+  mem_swappiness: "deployers",
+  network_mode: "deployers",
+  entrypoint: "deployers",
+  post_start: "deployers",
+  pre_stop: "deployers",
+  blkio_config: "deployers",
+  dns: "deployers",
+  ipc: "admins",
+  uts: "admins",
+  cgroup: "admins",
+  userns_mode: "admins",
+  device_cgroup_rules: "admins",
+};
+
+/** The labels of the options that deployers may set. */
 export const confinedOptionLabels: readonly string[] = optionKeys
-  .filter((key) => !["ipc", "uts", "cgroup", "userns_mode", "device_cgroup_rules"].includes(key))
+  .filter((key) => access[key] === "deployers")
   .map((key) => optionLabels[key]);
 
 /**
