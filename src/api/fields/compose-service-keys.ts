@@ -1,3 +1,4 @@
+import { imageMountAdvice } from "../syntax/image-mounts.ts";
 import { applied, each, refused, table, warned } from "./field.ts";
 
 // These tables say whether each key is applied, ignored with a warning, or refused. Values in `except` are accepted
@@ -28,7 +29,7 @@ export const mountKeys = table(
     volume: table(each("nocopy subpath labels", applied())),
     tmpfs: table(each("size mode", applied())),
     consistency: warned("on Linux, host and container always see the same files"),
-    image: refused("copy the files into the service's image, or into a volume"),
+    image: refused(imageMountAdvice),
   },
   "list",
 );

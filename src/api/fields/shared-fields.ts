@@ -1,3 +1,4 @@
+import { imageMountAdvice } from "../syntax/image-mounts.ts";
 import { applied, each, refused, table } from "./field.ts";
 
 /** A supported field that users with only `deploy=STACK` may set, because it affects nothing outside their stack. */
@@ -18,7 +19,9 @@ export const healthFields = table(
  */
 export const mountFields = table(
   {
-    Type: applied("bind, volume or tmpfs", { deployers: "volume and tmpfs" }),
+    Type: applied("bind, volume or tmpfs; image, cluster and npipe are refused", {
+      deployers: "volume and tmpfs",
+    }),
     Source: applied("", { deployers: "the stack's volumes; others with `volume=NAME`" }),
     ...each("Target ReadOnly", unrestricted),
     Consistency: applied("on Linux, host and container always see the same files", {
@@ -34,7 +37,7 @@ export const mountFields = table(
       DriverConfig: table({ Name: applied("", { deployers: "local" }), Options: applied() }),
     }),
     TmpfsOptions: table(each("SizeBytes Mode Options", unrestricted)),
-    ImageOptions: refused("copy the files into the container's image, or into a volume"),
+    ImageOptions: refused(imageMountAdvice),
     ClusterOptions: refused("use a local volume or a volume plugin", { evenEmpty: true }),
   },
   "list",

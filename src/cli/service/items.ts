@@ -1,9 +1,11 @@
 import { isIP } from "node:net";
+import { imageMountRefusal } from "../../api/syntax/image-mounts.ts";
 import type {
   GenericResourceJson,
   MountJson,
   NetworkAttachmentConfigJson,
 } from "../../api/wire/service.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { recursiveOptions, recursiveWords } from "../../project/values/bind-recursive.ts";
 import {
   invalid,
@@ -41,6 +43,7 @@ export function parseNetwork(text: string, flag = "--network"): NetworkAttachmen
 export function parseMount(text: string, flag = "--mount"): MountJson {
   const entries = parseEntries(text);
   const type = entries.find(([key]) => key === "type")?.[1] ?? "volume";
+  if (type === "image") throw invalidArgument(`${flag}: ${imageMountRefusal}`);
   const mount: MountJson = { Type: parseChoice(`${flag} type`, type, mountTypes) };
   for (const [key, value] of entries)
     Object.assign(mount, mountChange(mount, key, value, text, flag));

@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import { imageMountRefusal } from "../../api/syntax/image-mounts.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import { checkBackupLabels } from "../backups/backup-labels.ts";
 import { checkDistinct, checkInteger, invalid, unimplemented } from "../common-checks.ts";
@@ -29,9 +30,10 @@ function checkMount(field: string, mount: Mount): void {
       checkInteger(`${field} tmpfs-size`, mount.tmpfs?.sizeBytes ?? 0, 0, 2 ** 50);
       checkInteger(`${field} tmpfs-mode`, mount.tmpfs?.mode ?? 0, 0, 0o7777);
       break;
+    case "IMAGE_MOUNT":
+      throw unimplemented(field, imageMountRefusal);
     case "CLUSTER_VOLUME":
     case "NPIPE":
-    case "IMAGE_MOUNT":
       throw unimplemented(field, "use a mount of type volume, bind or tmpfs");
   }
   if (mount.type !== "BIND" && mount.bind) throw invalid(field, "bind options need type=bind");

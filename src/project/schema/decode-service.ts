@@ -8,6 +8,7 @@ import {
   portKeys,
   serviceKeys,
 } from "../../api/fields/compose-service-keys.ts";
+import { imageMountRefusal } from "../../api/syntax/image-mounts.ts";
 import { portAddressShape, readPortAddress } from "../../api/syntax/port-addresses/port-address.ts";
 import { tmpfsOptionExamples } from "../../api/syntax/tmpfs-options.ts";
 import {
@@ -77,9 +78,17 @@ const port = record(
   portKeys,
 );
 
+const supportedMountType = choice("volume", "bind", "tmpfs");
+const mountType = decoder(supportedMountType.shape, (tree, path, problems) => {
+  if (tree.kind !== "scalar" || tree.text !== "image")
+    return supportedMountType(tree, path, problems);
+  problems.error(tree.location, `${path}: ${imageMountRefusal}`);
+  return undefined;
+});
+
 const volume = record(
   {
-    type: choice("volume", "bind", "tmpfs"),
+    type: mountType,
     source: optionalText,
     target: absolutePath,
     read_only: flag,

@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import { imageMountRefusal } from "../../api/syntax/image-mounts.ts";
 import { type ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import { anonymousLabel, anonymousVolumeName } from "./volume.ts";
@@ -79,6 +80,8 @@ function planMount(containerId: string, mount: Mount): PlannedMount {
       return planVolume(containerId, target, mount);
     case "TMPFS":
       return { kind: "tmpfs", target, readOnly: mount.readOnly, options: tmpfsOptions(mount) };
+    case "IMAGE_MOUNT":
+      throw invalidArgument(imageMountRefusal);
     default:
       throw invalidArgument(
         `mounts of type ${mount.type.toLowerCase()} are not available on Linux nodes of this cluster; use bind, volume or tmpfs`,

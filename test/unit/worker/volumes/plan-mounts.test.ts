@@ -191,6 +191,11 @@ describe("planMounts", () => {
       want: /subpath must be a relative path within the volume/,
     })),
     {
+      name: "an image",
+      given: [{ type: "IMAGE_MOUNT", source: "x", target: "/x" }],
+      want: /type image are not supported.*COPY --from=IMAGE/,
+    },
+    {
       name: "a mount type of another platform",
       given: [{ type: "NPIPE", source: "x", target: "/x" }],
       want: /mounts of type npipe are not available/,
