@@ -62,8 +62,9 @@ export class Worker<Platform extends WorkerPlatform = WorkerPlatform> implements
     this.#store = store;
     this.#tasks = new NodeTasks(core, store, platform);
     this.attachments = this.#tasks.attachments;
+    const prober = new Prober(deps);
     const commands = new NodeCommandRunner(
-      { probes: (command) => new Prober(deps).execute(command), ...platform?.commandHandlers },
+      { probes: (command) => prober.execute(command), ...platform?.commandHandlers },
       deps,
     );
     this.#parts = [

@@ -34,7 +34,7 @@ const solSocket = 1;
 /** SO_SNDBUFFORCE and SO_RCVBUFFORCE, which may exceed the system's limits. */
 const forcedBuffers = { send: 32, receive: 33 };
 const bufferBytes = 4 * 1024 * 1024;
-/** The most packets that one call of `replies` reads. */
+/** The most packets that one call of `read` takes. */
 const readsMax = 1000;
 
 const libc = koffi.load(null);
@@ -49,6 +49,11 @@ const sysRecv = libc.func("long recv(int fd, void *data, size_t size, int flags)
 const sysIoctl = libc.func("int ioctl(int fd, unsigned long request, _Out_ long *time)");
 const gettimeofday = libc.func("int gettimeofday(_Out_ long *time, void *zone)");
 const inetPton = libc.func("int inet_pton(int domain, const char *text, void *address)");
+
+export interface EchoReply {
+  readonly sequence: number;
+  readonly arrivalMs: number;
+}
 
 /** A raw socket for echo requests in the current network namespace. No call blocks. Times are in milliseconds. */
 export class EchoSocket {
@@ -87,19 +92,21 @@ export class EchoSocket {
     return sysSendto(this.#fd, message, message.length, 0, to, to.length) < 0 ? undefined : sentMs;
   }
 
-  /** The replies that have arrived since the last call. */
-  *replies(): Iterable<{ sequence: number; arrivalMs: number }> {
+  /** The replies that have arrived since the last call. Unless `isDrained`, more are waiting for the next call. */
+  read(): { replies: EchoReply[]; isDrained: boolean } {
+    const replies: EchoReply[] = [];
     const packet = Buffer.alloc(128);
     for (let reads = 0; reads < readsMax; reads += 1) {
       const length: number = sysRecv(this.#fd, packet, packet.length, 0);
-      if (length < 0) return;
+      if (length < 0) return { replies, isDrained: true };
       // Skip the IP header, which only IPv4 raw sockets include. Its length is in the low four bits, in 32-bit words.
       const offset = this.#family === families[4] ? (packet.readUInt8(0) & 15) * 4 : 0;
       // The ICMP header has 8 bytes: type (1), code (1), checksum (2), identifier (2), sequence (2).
       if (length < offset + 8 || packet[offset] !== this.#family.reply) continue;
       if (packet.readUInt16BE(offset + 4) !== this.#id) continue;
-      yield { sequence: packet.readUInt16BE(offset + 6), arrivalMs: this.#arrivalMs() };
+      replies.push({ sequence: packet.readUInt16BE(offset + 6), arrivalMs: this.#arrivalMs() });
     }
+    return { replies, isDrained: false };
   }
 
   close(): void {

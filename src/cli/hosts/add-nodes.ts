@@ -222,7 +222,7 @@ async function checkSwarm(session: Session, hosts: readonly ExaminedHost[]): Pro
   session.print("Checking the network\n");
   const report = await session.client.networks.check();
   session.print(networkReportText(report));
-  // Latency and packet loss are not fatal.
-  if (report.Problems.some(({ Kind }) => Kind !== "latency" && Kind !== "loss"))
+  // Latency, packet loss and unchecked paths are not fatal.
+  if (report.Problems.some(({ Kind }) => !["latency", "loss", "unchecked"].includes(Kind)))
     throw new Error("The nodes have joined, but their network does not work yet.");
 }

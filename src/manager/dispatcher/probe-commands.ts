@@ -8,7 +8,8 @@ import type { ReportProbesRequest } from "../../gen/skep/ReportProbesRequest.ts"
 import type { TunnelTrialResult } from "../../gen/skep/TunnelTrialResult.ts";
 import type { NodeRpc } from "./node-rpc.ts";
 
-/** Timeout for the nodes' reports. Must be shorter than the control API's call timeout. */
+/** Timeouts for the two steps of a check. Their sum must be shorter than the control API's call timeout. */
+const prepareTimeoutMs = 2_500;
 const reportsTimeoutMs = 14_000;
 /** Short, because service creation blocks on the port scan. Slow nodes are skipped. */
 const portScanTimeoutMs = 1_000;
@@ -30,6 +31,18 @@ export class ProbeCommands {
   constructor(nodes: NodeRpc, random: Random) {
     this.#nodes = nodes;
     this.#random = random;
+  }
+
+  /**
+   * Has the nodes set up the commands' temporary network, so that no probe arrives before its target exists. Resolves
+   * with the ids of the nodes that confirm in time.
+   */
+  async prepare(commands: ReadonlyMap<string, ProbeCommand>): Promise<Set<string>> {
+    if (this.#portScan !== undefined) await this.#portScan;
+    const setups = [...commands].flatMap(([nodeId, { trial }]): [string, ProbeCommand][] =>
+      trial ? [[nodeId, { probes: [], trial }]] : [],
+    );
+    return new Set((await this.#collect(new Map(setups), [], prepareTimeoutMs)).keys());
   }
 
   /** Sends the commands, keyed by node id, and resolves with the results of the nodes that report in time. */

@@ -1,3 +1,4 @@
+import { byText } from "../../base/lists.ts";
 import type { Random } from "../../base/random.ts";
 import type { CheckNetworkRequest } from "../../gen/skep/CheckNetworkRequest.ts";
 import type { CheckNetworkResponse } from "../../gen/skep/CheckNetworkResponse.ts";
@@ -17,6 +18,7 @@ import { scanHostPorts } from "./scan-ports.ts";
 
 /** The maximum number of problems in a response. The measurements of their paths are reported regardless. */
 const problemsMax = 200;
+const namedNodesMax = 5;
 
 export interface CheckNetworkDeps {
   readonly store: { view(): StoreView };
@@ -49,22 +51,32 @@ export async function checkNetwork(
   }
   const vxlanPort = store.view().cluster()?.networkDefaults?.vxlanPort || defaultVxlanPort;
   const { byNode, omitted } = planProbes(groups.map((group) => group.filter(isUp)));
-  const results = await commands.run(planProbeCommands(byNode, vxlanPort));
+  const probeCommands = planProbeCommands(byNode, vxlanPort);
+  const prepared = await commands.prepare(probeCommands);
+  const results = await commands.run(probeCommands);
   const view = store.view();
-  const outcomes = [...byNode]
+  const reported = [...byNode]
     .flatMap(([nodeId, pairs]) =>
       pairs.flatMap((pair, index) => {
         const result = results.get(nodeId)?.[index];
         return result === undefined ? [] : { ...pair, ...result };
       }),
     )
-    .filter(({ from, to }) => stillRuns(from, view) && stillRuns(to, view))
-    // A node that has not reported may not have set up the temporary test network either.
-    .filter(({ to }) => to.network?.id !== testNetworkId || results.has(to.node.id));
+    .filter(({ from, to }) => stillRuns(from, view) && stillRuns(to, view));
+  // A failed probe of the test network proves nothing if its target may not have been set up yet.
+  const isInconclusive = (outcome: ProbeOutcome): boolean => {
+    const { network, node } = outcome.to;
+    const wasSetUp = prepared.has(node.id) && results.has(node.id);
+    return network?.id === testNetworkId && !wasSetUp && hasMissingReplies(outcome);
+  };
+  const outcomes = reported.filter((outcome) => !isInconclusive(outcome));
   const paths = pathsByNodes(outcomes.filter(({ sent }) => sent > 0));
   const didNotReport = ({ node }: Member): boolean => byNode.has(node.id) && !results.has(node.id);
   const problems = [
     ...hosts.filter((host) => !isUp(host) || didNotReport(host)).map(nodeProblem),
+    ...uncheckedProblems(
+      reported.filter((outcome) => isInconclusive(outcome) && !didNotReport(outcome.to)),
+    ),
     ...outcomes.filter(({ sent }) => sent === 0).map(sourceProblem),
     ...paths.flatMap((pairPaths) => diagnosePaths(pairPaths, vxlanPort)),
   ];
@@ -88,12 +100,35 @@ function stillRuns({ taskId }: Member, view: StoreView): boolean {
   return taskId === "" || (task !== undefined && isServing(task));
 }
 
+function hasMissingReplies({ sent, received, tcpFails, pathMtu, mtu }: ProbeOutcome): boolean {
+  return received < sent || tcpFails || pathMtu < mtu;
+}
+
 function nodeProblem(host: Member): NetworkProblem {
+  const name = hostnameOf(host.node);
+  const remedy = "Make sure that skepd runs there, has the managers' version, and reaches them.";
+  if (!isUp(host))
+    return { kind: "node", problem: `Node ${name} is down and was not probed.`, remedy };
   return {
     kind: "node",
-    problem: `Node ${hostnameOf(host.node)} ${isUp(host) ? "did not report its probes in time" : "is down and was not probed"}.`,
-    remedy: "Make sure that skepd runs there, has the managers' version, and reaches them.",
+    problem: `Node ${name} did not report its probes in time, so the paths from it are unchecked.`,
+    remedy: `${remedy} If the node is overloaded, check again when it is less busy.`,
   };
+}
+
+// A problem, so that no client shows the network as fine.
+function uncheckedProblems(outcomes: readonly ProbeOutcome[]): NetworkProblem[] {
+  if (outcomes.length === 0) return [];
+  const names = [...new Set(outcomes.map(({ to }) => hostnameOf(to.node)))].sort(byText);
+  const nodes = names.length > namedNodesMax ? `${names.length} nodes` : names.join(", ");
+  return [
+    {
+      kind: "unchecked",
+      problem: `Some paths to ${nodes} are unchecked, because the temporary network ${testNetworkId} was set up too late there.`,
+      remedy:
+        "This is a sign of load, not of a broken path. Check again when the nodes are less busy.",
+    },
+  ];
 }
 
 function sourceProblem({ from, error }: ProbeOutcome): NetworkProblem {

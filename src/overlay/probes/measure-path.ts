@@ -2,7 +2,8 @@ import { type Clock, sleep } from "../../base/clock.ts";
 
 const requestCount = 20;
 const intervalMs = 40;
-const timeoutMs = 1500;
+/** Long, because a late reply from an overloaded host must count as latency, not as loss. */
+const timeoutMs = 3500;
 /** The size of the packets that `ping` sends. */
 export const smallBytes = 84;
 /** A size counts as too large when this many requests of that size are all lost. */
@@ -41,7 +42,8 @@ async function findPathMtu(echo: Echo, mtu: number, latencyMs: number): Promise<
     return (await Promise.all(tries)).some((ms) => ms !== undefined);
   };
   if (await passes(mtu, timeoutMs)) return mtu;
-  let [passing, failing] = [smallBytes, mtu];
+  // The search includes `mtu` again, in case its replies were only late.
+  let [passing, failing] = [smallBytes, mtu + 1];
   while (failing - passing > 1) {
     const bytes = (passing + failing) >> 1;
     if (await passes(bytes, latencyMs + searchSlackMs)) passing = bytes;

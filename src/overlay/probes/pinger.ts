@@ -2,6 +2,8 @@ import type { Clock, Timer } from "../../base/clock.ts";
 import type { EchoSocket } from "../../base/kernel/echo-socket.ts";
 
 const pollMs = 20;
+/** For how many polls in a row unread packets postpone timeouts. Under a flood of ICMP, the socket is never drained. */
+const backlogPollsMax = 20;
 
 interface Pending {
   readonly sentMs: number;
@@ -11,13 +13,14 @@ interface Pending {
 
 /** Matches the replies of a socket with its requests. It reads the socket only while a request is unanswered. */
 export class Pinger {
-  readonly #socket: EchoSocket;
+  readonly #socket: Pick<EchoSocket, "send" | "read">;
   readonly #clock: Clock;
   readonly #pending = new Map<number, Pending>();
   #sequence = 0;
+  #backlogPolls = 0;
   #timer: Timer | undefined;
 
-  constructor(socket: EchoSocket, clock: Clock) {
+  constructor(socket: Pick<EchoSocket, "send" | "read">, clock: Clock) {
     this.#socket = socket;
     this.#clock = clock;
   }
@@ -38,16 +41,19 @@ export class Pinger {
     this.#timer ??= this.#clock.setTimer(pollMs, () => this.#poll());
   }
 
-  // Read replies before checking deadlines, so that a stall of this process does not count as packet loss.
+  // Read all replies before checking deadlines, so that a stall of this process does not count as packet loss.
   #poll(): void {
     const nowMs = this.#clock.monotonic();
-    for (const { sequence, arrivalMs } of this.#socket.replies()) {
+    const { replies, isDrained } = this.#socket.read();
+    for (const { sequence, arrivalMs } of replies) {
       const request = this.#pending.get(sequence);
       request?.resolve(Math.max(0, arrivalMs - request.sentMs));
       this.#pending.delete(sequence);
     }
+    this.#backlogPolls = isDrained ? 0 : this.#backlogPolls + 1;
+    const mayHaveUnreadReply = !isDrained && this.#backlogPolls <= backlogPollsMax;
     for (const [sequence, { deadlineMs, resolve }] of this.#pending) {
-      if (nowMs < deadlineMs) continue;
+      if (nowMs < deadlineMs || mayHaveUnreadReply) continue;
       resolve(undefined);
       this.#pending.delete(sequence);
     }

@@ -1,4 +1,5 @@
 import { Socket } from "node:net";
+import { setStarvationAwareTimer } from "../../base/async/starvation-aware-timer.ts";
 import type { Clock } from "../../base/clock.ts";
 import { errnoCode } from "../../base/errors.ts";
 import { socketInNamespace } from "../../base/kernel/namespace-socket.ts";
@@ -7,6 +8,8 @@ import { socketInNamespace } from "../../base/kernel/namespace-socket.ts";
 const discardPort = 9;
 /** Long enough for three SYN attempts. */
 const timeoutMs = 3_500;
+/** After a stall of this process, timers fire before sockets are read, so a stall must not use up the whole timeout. */
+const timeoutSteps = 2;
 
 /** Whether an IPv4 address answers a TCP segment from the namespace at `path`, by accepting or refusing it. */
 export function answersTcp(path: string, ip: string, clock: Clock): Promise<boolean> {
@@ -19,7 +22,7 @@ export function answersTcp(path: string, ip: string, clock: Clock): Promise<bool
       socket.destroy();
       resolve(hasAnswered);
     };
-    const timer = clock.setTimer(timeoutMs, () => end(false));
+    const timer = setStarvationAwareTimer(clock, timeoutMs, timeoutSteps, () => end(false));
     socket.on("error", (error) => end(errnoCode(error) === "ECONNREFUSED"));
     socket.connect(discardPort, ip, () => end(true));
   });

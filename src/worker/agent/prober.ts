@@ -28,10 +28,10 @@ import { findHeldPorts } from "./held-ports.ts";
 /** Probe sources are staggered by this delay, because each spawns a process. */
 const staggerMs = 10;
 /**
- * For the temporary test network (`trial`): how long peers may take to set it up, and how long it stays for their
- * probes.
+ * For the temporary test network (`trial`): how long to wait for peers that have not set it up in advance, and how
+ * long it stays. That must exceed the leader's timeouts for both steps of a check.
  */
-const testNetworkTimes = { setupMs: 3_000, lifeMs: 15_000 };
+const testNetworkTimes = { setupMs: 3_000, lifeMs: 25_000 };
 
 export interface ProberDeps {
   readonly overlay: Pick<
@@ -46,6 +46,8 @@ export interface ProberDeps {
 /** Runs this node's part of `skep network check`. */
 export class Prober {
   readonly #deps: ProberDeps;
+  /** The namespace path of each temporary test network, by VNI. */
+  readonly #testNetworks = new Map<number, Promise<string>>();
 
   constructor(deps: ProberDeps) {
     this.#deps = deps;
@@ -59,6 +61,9 @@ export class Prober {
     tunnel,
   }: ProbeOrder): Promise<ReportProbesRequestInput> {
     if (tunnel) return { tunnel: await this.#testTunnel(id, tunnel) };
+    // The leader first sends the test network without probes. An error is reported later, with each probe.
+    if (testNetwork && probes.length === 0)
+      await this.#ensureTestNetwork(testNetwork).catch(() => {});
     const sourceOf = ({ networkId, source }: Probe): string => `${networkId}/${source}`;
     const sources = new Map(probes.map((probe) => [sourceOf(probe), probe]));
     const results = new Map<Probe, ProbeResultInput | undefined>();
@@ -107,7 +112,7 @@ export class Prober {
   ): Promise<ProbeResultInput[]> {
     try {
       const namespace = testNetwork
-        ? await this.#createTestNetwork(testNetwork)
+        ? await this.#ensureTestNetwork(testNetwork)
         : this.#namespaceOf(from);
       const isBeingSetUp = testNetwork || this.#deps.overlay.isConnecting(from.networkId);
       const setupMs = isBeingSetUp ? testNetworkTimes.setupMs : 0;
@@ -118,14 +123,20 @@ export class Prober {
   }
 
   // If the daemon exits before the timer fires, its next start removes the namespace as an orphan.
-  async #createTestNetwork(testNetwork: TemporaryNetworkSettings): Promise<string> {
+  #ensureTestNetwork(testNetwork: TemporaryNetworkSettings): Promise<string> {
+    const existing = this.#testNetworks.get(testNetwork.vni);
+    if (existing !== undefined) return existing;
     const { overlay, clock, log } = this.#deps;
     const path = join(overlay.folder, `trial-${testNetwork.vni}`);
     sleep(clock, testNetworkTimes.lifeMs)
-      .then(() => removeNamespaceFile(path))
+      .then(() => {
+        this.#testNetworks.delete(testNetwork.vni);
+        return removeNamespaceFile(path);
+      })
       .catch((err: unknown) => log.warn({ err }, "cannot remove the network of a check"));
-    await createTemporaryNetwork(path, testNetwork);
-    return path;
+    const created = createTemporaryNetwork(path, testNetwork).then(() => path);
+    this.#testNetworks.set(testNetwork.vni, created);
+    return created;
   }
 
   #namespaceOf({ networkId, taskId }: Probe): Namespace {

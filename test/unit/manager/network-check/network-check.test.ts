@@ -3,7 +3,10 @@ import type { ProbeResult } from "../../../../src/gen/skep/ProbeResult.ts";
 import type { ReportProbesRequest } from "../../../../src/gen/skep/ReportProbesRequest.ts";
 import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
 import { NodeRpc } from "../../../../src/manager/dispatcher/node-rpc.ts";
-import { ProbeCommands } from "../../../../src/manager/dispatcher/probe-commands.ts";
+import {
+  type ProbeCommand,
+  ProbeCommands,
+} from "../../../../src/manager/dispatcher/probe-commands.ts";
 import { checkNetwork } from "../../../../src/manager/network-check/check-network.ts";
 import { diagnosePaths } from "../../../../src/manager/network-check/diagnose-paths.ts";
 import { pathsByNodes } from "../../../../src/manager/network-check/paths.ts";
@@ -140,6 +143,20 @@ describe("a check of the networks", () => {
     assert.deepEqual(await Promise.all([survey, check]), [new Map([["a", heldPorts]]), new Map()]);
   });
 
+  it("first has the test network set up, and tells which nodes were in time", async () => {
+    const clock = new FakeClock();
+    const nodes = new NodeRpc(clock, () => {});
+    const command = partOf<ProbeCommand>({ probes: [{ target: "b" }], trial: { vni: 7 } });
+    const prepared = new ProbeCommands(nodes, seededRandom(1)).prepare(
+      new Map(["a", "slow"].map((id) => [id, command])),
+    );
+    const order = nodes.commandsFor("a")[0]?.probes;
+    assert.deepEqual([order?.probes, order?.trial], [[], command.trial]);
+    reportProbes(nodes, "a", { orderId: order?.id ?? "", results: [], heldPorts: [] });
+    await clock.advance(5_000);
+    assert.deepEqual(await prepared, new Set(["a"]));
+  });
+
   it("runs alone, and ends without the nodes that send no fitting report", async () => {
     const clock = new FakeClock();
     const nodes = new NodeRpc(clock, () => {});
@@ -187,7 +204,11 @@ describe("a silent container in a check of its network", () => {
       };
       const { problems } = await checkNetwork(
         { ref: "backend", ports: [] },
-        { store: { view: () => view }, commands: partOf({ run }), random: seededRandom(1) },
+        {
+          store: { view: () => view },
+          commands: partOf({ prepare: async () => new Set<string>(), run }),
+          random: seededRandom(1),
+        },
       );
       assert.deepEqual(
         problems.map(({ kind }) => kind),

@@ -1,4 +1,7 @@
+import assert from "node:assert/strict";
 import type { Network } from "../../../../src/gen/skep/Network.ts";
+import type { ProbeResult } from "../../../../src/gen/skep/ProbeResult.ts";
+import type { ProbeCommands } from "../../../../src/manager/dispatcher/probe-commands.ts";
 import { checkNetwork } from "../../../../src/manager/network-check/check-network.ts";
 import { diagnosePaths } from "../../../../src/manager/network-check/diagnose-paths.ts";
 import {
@@ -107,7 +110,7 @@ describe("a check of the network", () => {
       { ref: "", ports: [] },
       {
         store: { view: () => view },
-        commands: partOf({ run: async () => new Map() }),
+        commands: partOf({ prepare: async () => new Set<string>(), run: async () => new Map() }),
         random: seededRandom(1),
       },
     );
@@ -118,6 +121,53 @@ describe("a check of the network", () => {
       /host4 .* not probed/,
     ])(() => problems.map(({ problem }) => problem));
   });
+
+  const all = ["node1", "node2"];
+  const partly = { received: 2 };
+  // `given` is the result of each probe on the test network.
+  const cases = [
+    { name: "a blocked port", given: lost, prepared: all, want: ["port"] },
+    { name: "loss", given: partly, prepared: all, want: ["loss"] },
+    { name: "no blocked port if the nodes were late", given: lost, want: ["unchecked"] },
+    { name: "no loss if they were late", given: partly, want: ["unchecked"] },
+    { name: "no TCP fault if they were late", given: { tcpFails: true }, want: ["unchecked"] },
+    { name: "nothing if late nodes have answered", given: {}, want: [] },
+    {
+      name: "a port that is blocked towards a node that was in time",
+      given: lost,
+      prepared: ["node1"],
+      want: ["unchecked", "port"],
+    },
+  ];
+  for (const { name, given, prepared = [], want } of cases) {
+    it(`finds ${name}`, async () => {
+      const view = stateWith({
+        node: [1, 2].map((n) => aHost(n, { dataPathAddress: `10.77.0.${n}` })),
+      });
+      const resultOn = (networkId: string): ProbeResult => {
+        const { from: _from, to: _to, ...sound } = probe({ pathMtu: 1500 });
+        return networkId === testNetworkId ? { ...sound, ...given } : sound;
+      };
+      const commands = partOf<ProbeCommands>({
+        prepare: async () => new Set(prepared),
+        run: async (orders: Parameters<ProbeCommands["run"]>[0]) =>
+          new Map(
+            [...orders].map(([id, { probes }]) => [
+              id,
+              probes.map(({ networkId }) => resultOn(networkId)),
+            ]),
+          ),
+      });
+      const { problems } = await checkNetwork(
+        { ref: "", ports: [] },
+        { store: { view: () => view }, commands, random: seededRandom(1) },
+      );
+      assert.deepEqual(
+        problems.map(({ kind }) => kind),
+        want,
+      );
+    });
+  }
 });
 
 table(
