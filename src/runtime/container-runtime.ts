@@ -30,7 +30,7 @@ import {
 } from "./container/stop-container.ts";
 import type { ContainerInfo, ContainerSpec, ExecSpec, ExitStatus } from "./container-spec.ts";
 import { DebugContainers } from "./debug/debug-containers.ts";
-import { type ExecSession, execIn } from "./exec/exec.ts";
+import { type AbortableExec, execIn, killLeftoverProbes } from "./exec/exec.ts";
 import { VolumeFreezer } from "./freezer/volume-freezer.ts";
 import type { HostInfo } from "./host-info.ts";
 import type { LogEntry } from "./logs/log-parser.ts";
@@ -110,6 +110,8 @@ export class ContainerRuntime {
     const runtime = new ContainerRuntime(await prepareHost(options), options);
     await runtime.freezer.thawLeftovers();
     await runtime.#table.adopt();
+    const containers = [...runtime.#table.byId.values()];
+    await Promise.all(containers.map((container) => killLeftoverProbes(container, runtime.#deps)));
     runtime.#watcher.start();
     await runtime.#table.recordExits();
     return runtime;
@@ -244,7 +246,7 @@ export class ContainerRuntime {
   }
 
   /** Runs another command in a running container. */
-  async exec(id: string, exec: ExecSpec): Promise<ExecSession> {
+  async exec(id: string, exec: ExecSpec): Promise<AbortableExec> {
     const container = this.#table.running(id);
     await this.freezer.thawed(container.spec);
     return await execIn(container, newId(this.#random), exec, this.#deps);

@@ -9,7 +9,7 @@ const exceptions: Readonly<Record<string, string>> = {
   "they write to the kernel, a pipe or a device": `
     base/kernel/linux base/kernel/oom-protection base/kernel/pinned-namespace cli/output/output-file
     network/kernel/commands network/kernel/conntrack overlay/tunnel/prerequisites runtime/cgroups/system-reserve
-    network/kernel/neighbour-limits runtime/container-runtime runtime/freezer/freeze-cgroup`,
+    network/kernel/neighbour-limits runtime/container-runtime runtime/freezer/freeze-cgroup runtime/cgroups/probe-cgroup`,
   "the files end with the boot, or are written again for each run": `
     daemon/api/api-sockets daemon/api/commit-pauses runtime/container/create-container runtime/exec/exec
     dns/process/snapshot-file

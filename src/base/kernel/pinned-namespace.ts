@@ -1,7 +1,7 @@
-import { spawn } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { text } from "node:stream/consumers";
 import { ClusterError, errorMessage } from "../errors.ts";
+import { spawn } from "../spawn.ts";
 import { mount, mountFlags } from "./linux.ts";
 
 const helperTimeoutMs = 60_000;

@@ -1,4 +1,4 @@
-import { closeSync, openSync, writeSync } from "node:fs";
+import { closeSync, openSync, readdirSync, writeSync } from "node:fs";
 import { Socket } from "node:net";
 import koffi from "koffi";
 import { ClusterError } from "../errors.ts";
@@ -28,6 +28,8 @@ const actionsDup2 = libc.func(
 const actionsChdir = libc.func(
   "int posix_spawn_file_actions_addchdir_np(void *actions, const char *path)",
 );
+const actionsClose = libc.func("int posix_spawn_file_actions_addclose(void *actions, int fd)");
+const actionsCloseFrom = loadCloseFrom();
 const actionsDestroy = libc.func("int posix_spawn_file_actions_destroy(void *actions)");
 const attributesInit = libc.func("int posix_spawnattr_init(void *attributes)");
 const attributesFlags = libc.func("int posix_spawnattr_setflags(void *attributes, int16_t flags)");
@@ -64,8 +66,8 @@ export interface SpawnedChild {
 }
 
 /**
- * Starts a program, which is looked up in PATH. It runs in the current network namespace. Throws INTERNAL with the name
- * of the errno.
+ * Starts a program, which is looked up in PATH. It runs in the current network namespace, and inherits no descriptors.
+ * Throws INTERNAL with the name of the errno.
  */
 export function posixSpawn(
   file: string,
@@ -83,6 +85,7 @@ export function posixSpawn(
     actionsDup2(actions, input, 0);
     actionsDup2(actions, stdout.writeFd, 1);
     actionsDup2(actions, stderr.writeFd, 2);
+    actionsCloseFrom(actions, 3); // LevelDB opens its files without O_CLOEXEC.
     if (options.cwd !== undefined) actionsChdir(actions, options.cwd);
     const session = options.newSession === true ? spawnSetSession : 0;
     attributesFlags(attributes, spawnSetSignalDefaults | session);
@@ -107,6 +110,18 @@ export function posixSpawn(
     actionsDestroy(actions);
     attributesDestroy(attributes);
     for (const fd of [input, stdout.writeFd, stderr.writeFd]) closeSync(fd);
+  }
+}
+
+function loadCloseFrom(): (actions: Buffer, first: number) => void {
+  try {
+    return libc.func("int posix_spawn_file_actions_addclosefrom_np(void *actions, int from)");
+  } catch {
+    // Before glibc 2.34. This misses a file that another thread opens between the listing and the spawn.
+    return (actions, first) => {
+      for (const fd of readdirSync("/proc/self/fd").map(Number))
+        if (fd >= first) actionsClose(actions, fd);
+    };
   }
 }
 

@@ -1,4 +1,3 @@
-import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -8,6 +7,7 @@ import { type Clock, sleep } from "../clock.ts";
 import type { Proxies } from "../http/choose-proxy.ts";
 import { bindWithoutSymlinks } from "../kernel/bind-without-symlinks.ts";
 import { preferOomKillLine } from "../kernel/oom-protection.ts";
+import { spawn } from "../spawn.ts";
 import { keyText, parseLocation, type ResticAccess } from "./access.ts";
 
 /** One command of restic. */

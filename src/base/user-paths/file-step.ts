@@ -1,4 +1,3 @@
-import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { resolve } from "node:path";
 import type { Readable } from "node:stream";
@@ -6,6 +5,7 @@ import { pipeline } from "node:stream/promises";
 import { must } from "../assert.ts";
 import { untilAborted } from "../async/deadline.ts";
 import { ClusterError, errorMessage, isClusterError } from "../errors.ts";
+import { spawn } from "../spawn.ts";
 
 /** When started with this first argument, skepd runs a single `FileStep` instead of the daemon. */
 export const fileStepArgument = "file-step";

@@ -1,5 +1,4 @@
-import { spawn } from "node:child_process";
-import { withoutInheritedFiles } from "../../base/without-inherited-files.ts";
+import { spawn } from "../../base/spawn.ts";
 import { resolverFiles } from "./protocol.ts";
 
 // The script reads heartbeat lines from the resolver's stdout; `read` exits with more than 128 on a timeout. `left` is
@@ -26,20 +25,10 @@ done`;
  * no heartbeat line for 8 s. Both inherit the daemon's protection from the OOM killer. Resolves when the shell has ended.
  */
 export function supervise(command: readonly string[], folder: string): Promise<void> {
-  const [shell, ...closeFilesArgs] = withoutInheritedFiles();
-  const args = [
-    ...closeFilesArgs,
-    "bash",
-    "--norc",
-    "-p",
-    "-c",
-    script,
-    "skep-dns-supervisor",
-    ...command,
-  ];
+  const args = ["--norc", "-p", "-c", script, "skep-dns-supervisor", ...command];
   return new Promise((resolve, reject) => {
     const env = { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", MALLOC_ARENA_MAX: "1" };
-    spawn(shell, args, { cwd: folder, detached: true, stdio: "ignore", env })
+    spawn("bash", args, { cwd: folder, detached: true, stdio: "ignore", env })
       .on("error", reject)
       .on("exit", () => resolve())
       .unref();

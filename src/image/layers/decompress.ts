@@ -1,6 +1,6 @@
-import { spawn } from "node:child_process";
 import { createGunzip } from "node:zlib";
-import { ClusterError, errnoCode } from "../../base/errors.ts";
+import { ClusterError } from "../../base/errors.ts";
+import { notFoundExitCode, spawn } from "../../base/spawn.ts";
 import { streamChunkBytes, withPeriodicGc } from "../../base/young-garbage.ts";
 
 /** The formats that Node 20's zlib lacks, by the name of their program, with the Debian package that has it. */
@@ -90,26 +90,25 @@ async function* decompressWith(
 ): AsyncGenerator<Uint8Array, void, void> {
   const child = spawn(program, ["-d", "-c", "-q"], { stdio: ["pipe", "pipe", "ignore"] });
   const ended = new Promise<number | null>((resolve, reject) => {
-    child.on("error", (error) => reject(programError(program, error)));
+    child.on("error", (cause) =>
+      reject(new ClusterError("FAILED_PRECONDITION", `cannot run ${program}`, { cause })),
+    );
     child.on("close", resolve);
   });
   ended.catch(() => {}); // Awaited below, unless the stream fails first.
   const feeding = feed(source, child.stdin);
   try {
     for await (const chunk of child.stdout) yield chunk as Uint8Array;
-    if ((await ended) !== 0) throw new ClusterError("DATA_LOSS", `the ${program} data is damaged`);
+    const exitCode = await ended;
+    if (exitCode === notFoundExitCode) {
+      const message = `the data is compressed with ${program}; install the ${packages[program]} package`;
+      throw new ClusterError("FAILED_PRECONDITION", message);
+    }
+    if (exitCode !== 0) throw new ClusterError("DATA_LOSS", `the ${program} data is damaged`);
     await feeding;
   } finally {
     child.kill("SIGKILL");
   }
-}
-
-function programError(program: Program, cause: Error): ClusterError {
-  const absent = errnoCode(cause) === "ENOENT";
-  const message = absent
-    ? `the data is compressed with ${program}; install the ${packages[program]} package`
-    : `cannot run ${program}`;
-  return new ClusterError("FAILED_PRECONDITION", message, { cause });
 }
 
 /**

@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { CgroupVersion } from "../host-info.ts";
 import { cgroupFolder } from "./cgroup-paths.ts";
+import { ProbeCgroup } from "./probe-cgroup.ts";
 
 /** A process of a container. Process ids are those of the host's namespace. */
 export interface ProcessRow {
@@ -23,7 +24,10 @@ export async function listProcesses(
   const text = await readFile(join(folder, "cgroup.procs"), "utf8").catch(() => "");
   // A process outside our PID namespace is listed as 0.
   const pids = text.split("\n").filter((line) => line !== "" && line !== "0");
-  const rows = await Promise.all(pids.map((pid) => readProcess(Number(pid))));
+  // On cgroup v2, the container's own cgroup does not list the processes of its health checks.
+  const probes = version === "v2" ? await ProbeCgroup.list(version, cgroupsPath) : [];
+  const all = [...pids.map(Number), ...probes.flatMap((probe) => probe.pids())];
+  const rows = await Promise.all(all.map(readProcess));
   return rows.filter((row) => row !== undefined);
 }
 

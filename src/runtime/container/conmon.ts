@@ -1,10 +1,9 @@
-import { spawn } from "node:child_process";
 import type { Readable } from "node:stream";
 import { setStarvationAwareTimer } from "../../base/async/starvation-aware-timer.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError, type ErrorCode } from "../../base/errors.ts";
 import { tryJson } from "../../base/json-field.ts";
-import { withoutInheritedFiles } from "../../base/without-inherited-files.ts";
+import { spawn } from "../../base/spawn.ts";
 import type { ContainerPaths, FolderLayout } from "../container-paths.ts";
 import type { ContainerSpec } from "../container-spec.ts";
 
@@ -50,9 +49,7 @@ export function conmonArgs(options: ConmonOptions): string[] {
  * runtime when that fails, FAILED_PRECONDITION when the image's program cannot be run.
  */
 export async function launchConmon(options: ConmonOptions, clock: Clock): Promise<number> {
-  // Close inherited descriptors, or conmon would pin the space of deleted database files while the container runs.
-  const [shell, ...shellArgs] = withoutInheritedFiles(syncFd + 1);
-  const child = spawn(shell, [...shellArgs, options.conmonPath, ...conmonArgs(options)], {
+  const child = spawn(options.conmonPath, conmonArgs(options), {
     // conmon writes an "oom" file to its working directory, so each container needs its own.
     cwd: options.folders.bundle,
     detached: true,

@@ -3,7 +3,6 @@ import { join, resolve } from "node:path";
 import { must } from "../../base/assert.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { dropOomProtection } from "../../base/kernel/oom-protection.ts";
-import { withoutInheritedFiles } from "../../base/without-inherited-files.ts";
 import type { Container } from "../container/container.ts";
 import { type RuntimeDeps, resolveUser } from "../container/create-container.ts";
 import { type ExecSession, spawnWithPipes, spawnWithTerminal } from "../exec/exec.ts";
@@ -72,12 +71,11 @@ export class DebugContainers {
 
   #spawn({ tty, consoleSize, openStdin }: DebugSpec) {
     const program = resolve(must(process.argv[1], "the daemon's program"));
-    const [shell, ...args] = withoutInheritedFiles(4); // keeps stdio, and the IPC channel on fd 3
-    args.push("setsid", "unshare", "--mount", "--propagation", "slave");
+    const args = ["unshare", "--mount", "--propagation", "slave"];
     args.push(process.execPath, program, debugArgument);
     return tty
-      ? spawnWithTerminal(shell, args, consoleSize, this.#deps.clock, ["ipc"])
-      : spawnWithPipes(shell, args, openStdin, ["ipc"]);
+      ? spawnWithTerminal("setsid", args, consoleSize, this.#deps.clock, ["ipc"])
+      : spawnWithPipes("setsid", args, openStdin, ["ipc"]);
   }
 
   async #buildRequest(

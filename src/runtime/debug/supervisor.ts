@@ -1,10 +1,10 @@
-import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, existsSync, openSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { errorMessage, failedPrecondition } from "../../base/errors.ts";
 import { unmount } from "../../base/kernel/linux.ts";
+import { spawn } from "../../base/spawn.ts";
 import { isAlive } from "../container/process-identity.ts";
 import { killDebugProcesses, removeDebugContainer, signalAll } from "./kill-processes.ts";
 import { type DebugRequest, mountTools } from "./mount-tools.ts";

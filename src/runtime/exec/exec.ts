@@ -1,15 +1,19 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { closeSync, existsSync } from "node:fs";
 import { readFile, realpath, unlink, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { PassThrough, type Readable, Writable } from "node:stream";
 import { finished } from "node:stream/promises";
 import { ReadStream } from "node:tty";
+import { withDeadline } from "../../base/async/deadline.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { dropOomProtection } from "../../base/kernel/oom-protection.ts";
 import { posixSpawn } from "../../base/kernel/posix-spawn.ts";
+import { signalIfAlive } from "../../base/signal-process.ts";
+import { spawn } from "../../base/spawn.ts";
 import { signalNumber } from "../../model/containers/signal.ts";
+import { ProbeCgroup } from "../cgroups/probe-cgroup.ts";
 import type { Container } from "../container/container.ts";
 import { type RuntimeDeps, resolveUser } from "../container/create-container.ts";
 import type { ExecSpec } from "../container-spec.ts";
@@ -18,6 +22,9 @@ import type { OciProcess, OciSpec } from "../oci/oci-types.ts";
 import { buildExecProcess } from "./exec-process.ts";
 import { launchExitCode } from "./launch-exit-code.ts";
 import { openPty, ptyInput, resizePty } from "./pty.ts";
+
+/** How long runc has to reap a killed health check and exit. */
+const runcExitMs = 2_000;
 
 /** A command that runs in a container. With a terminal, `stdout` carries all output. */
 export interface ExecSession {
@@ -33,6 +40,11 @@ export interface ExecSession {
   kill(signal: string): Promise<void>;
 }
 
+export interface AbortableExec extends ExecSession {
+  /** Kills the command. For a health check, that includes all processes that it has started. */
+  abort(): Promise<void>;
+}
+
 /**
  * Runs a command in a running container with `runc exec`. Unset options default to those of the main process. `execId`
  * is used in temporary file names, so it must be unique.
@@ -42,28 +54,32 @@ export async function execIn(
   execId: string,
   exec: ExecSpec,
   deps: RuntimeDeps,
-): Promise<ExecSession> {
-  // The process spec may contain secret variables, so write it next to the real config.json, which is then on a tmpfs.
+): Promise<AbortableExec> {
   const configPath = await realpath(folders.config);
-  const specPath = `${dirname(configPath)}/exec-${execId}.json`;
-  const pidPath = `${dirname(configPath)}/exec-${execId}.pid`;
+  const [specPath, pidPath] = execFiles(configPath, execId);
   const config = JSON.parse(await readFile(configPath, "utf8")) as OciSpec;
   const user = exec.user === "" ? undefined : resolveUser(folders.rootfs, exec.user, []);
   const command = buildExecProcess(config.process, exec, user, deps.host);
   await writeFile(specPath, ociJson(await deps.apparmor.confineExec(command)), { mode: 0o600 });
+  const cgroup = exec.isProbe
+    ? await ProbeCgroup.create(deps.host.cgroupVersion, `${deps.cgroupParent}/${spec.id}`, execId)
+    : undefined;
   const args = [
     // With a separate log, runc prints plain error messages to stderr.
     ...["--root", deps.layout.runcRoot, "--log", "/dev/null"],
     ...["exec", "--process", specPath, "--pid-file", pidPath],
+    ...(cgroup?.runcArgs ?? []),
     spec.id,
   ];
   const streams = await spawnRunc(args, exec, deps).catch(async (error: unknown) => {
+    await cgroup?.release();
     await unlink(specPath);
     throw error;
   });
   // runc resets the OOM score only if config.json specifies one.
   dropOomProtection(streams.pid);
   let exited = false;
+  let isAborted = false;
   let lastPid = 0;
   const exitCode = streams.exitCode.then(async (code) => {
     // Keep the pid, so that callers can distinguish a command that exited with 127 from one that was not found.
@@ -73,6 +89,7 @@ export async function execIn(
   });
   const cleaned = Promise.allSettled([exitCode]).then(async () => {
     exited = true;
+    if (!isAborted) await cgroup?.release();
     await Promise.all([specPath, pidPath].map((path) => unlink(path).catch(() => {})));
     return await exitCode;
   });
@@ -86,6 +103,20 @@ export async function execIn(
     }
     return lastPid;
   };
+  const kill = async (signal: string) => {
+    const target = await pid();
+    if (target > 0 && !exited) process.kill(target, signalNumber(signal));
+  };
+  const abort = async () => {
+    if (exited) return;
+    if (cgroup === undefined) return await kill("SIGKILL");
+    isAborted = true;
+    await cgroup.kill(deps.clock);
+    // runc stays for as long as any process holds the command's output open.
+    await withDeadline(deps.clock, runcExitMs, "runc", exitCode).catch(() => {
+      if (!exited && streams.pid !== undefined) signalIfAlive(streams.pid, "SIGKILL");
+    });
+  };
   return {
     stdout: streams.stdout,
     stderr: streams.stderr,
@@ -93,11 +124,27 @@ export async function execIn(
     wait: () => cleaned,
     pid,
     resize: streams.resize,
-    kill: async (signal) => {
-      const target = await pid();
-      if (target > 0 && !exited) process.kill(target, signalNumber(signal));
-    },
+    kill,
+    abort,
   };
+}
+
+/** Kills the health checks that an earlier daemon has left running in a container. */
+export async function killLeftoverProbes(
+  { folders, spec }: Container,
+  { host, cgroupParent, clock }: RuntimeDeps,
+): Promise<void> {
+  for (const cgroup of await ProbeCgroup.list(host.cgroupVersion, `${cgroupParent}/${spec.id}`)) {
+    await cgroup.kill(clock);
+    const configPath = await realpath(folders.config).catch(() => folders.config);
+    for (const path of execFiles(configPath, cgroup.execId)) await unlink(path).catch(() => {});
+  }
+}
+
+// The process spec may contain secret variables, so it is next to the real config.json, which is then on a tmpfs.
+function execFiles(configPath: string, execId: string): [specPath: string, pidPath: string] {
+  const stem = `${dirname(configPath)}/exec-${execId}`;
+  return [`${stem}.json`, `${stem}.pid`];
 }
 
 interface ExecStreams extends Pick<ExecSession, "stdout" | "stderr" | "stdin" | "resize"> {

@@ -1,6 +1,6 @@
-import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFile, rm, writeFile } from "node:fs/promises";
+import { spawn } from "../../base/spawn.ts";
 import { thawCgroup, thawWord } from "./freeze-cgroup.ts";
 
 // Arguments: the timeout in seconds, the record file, then (value, freezer file) pairs. Thaws the cgroups unless it

@@ -1,7 +1,7 @@
-import { spawn } from "node:child_process";
 import { closeSync, constants, fstatSync } from "node:fs";
 import { posix } from "node:path";
 import { ClusterError } from "../../base/errors.ts";
+import { spawn } from "../../base/spawn.ts";
 import { openPath, type RootedPath } from "./container-path.ts";
 
 const stderrBytesMax = 4096;

@@ -1,3 +1,4 @@
+import { untilAborted } from "../../base/async/deadline.ts";
 import type { Clock } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
@@ -82,6 +83,7 @@ export class HealthWatch {
     return { status: this.#status, failingStreak: this.#streak, log: [...this.#log] };
   }
 
+  /** Also kills a check that is running. */
   stop(): void {
     this.#stop.abort();
   }
@@ -89,6 +91,7 @@ export class HealthWatch {
   async #probe(id: string, args: readonly string[], timeoutMs: number): Promise<number> {
     const startMs = this.#deps.clock.now();
     const { exitCode, output } = await this.#exec(id, args, timeoutMs);
+    if (this.#stop.signal.aborted) return exitCode;
     this.#log.push({ startMs, endMs: this.#deps.clock.now(), exitCode, output });
     if (this.#log.length > resultsMax) this.#log.shift();
     return exitCode;
@@ -116,11 +119,13 @@ export class HealthWatch {
           if (output.length < outputMax) output += chunk.toString();
         });
       }
+      const exit = probeExitCode(session, timeoutMs, clock);
+      exit.catch(() => {}); // Not awaited if the watch has stopped.
       try {
-        const exitCode = await probeExitCode(session, timeoutMs, clock);
+        const exitCode = await untilAborted(exit, this.#stop.signal);
         return { exitCode, output: output.slice(0, outputMax) };
       } catch {
-        await session.kill("SIGKILL");
+        await session.abort();
         return {
           exitCode: -1,
           output: `Health check exceeded timeout (${timeoutMs / 1000}s): ${output}`,

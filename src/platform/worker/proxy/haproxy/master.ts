@@ -1,4 +1,3 @@
-import { spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { readdir, readFile, stat, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -7,7 +6,7 @@ import { tryCommand } from "../../../../base/command.ts";
 import { ClusterError } from "../../../../base/errors.ts";
 import { readJsonRecord } from "../../../../base/json-record.ts";
 import { signalIfAlive } from "../../../../base/signal-process.ts";
-import { withoutInheritedFiles } from "../../../../base/without-inherited-files.ts";
+import { spawn } from "../../../../base/spawn.ts";
 import { duplicateProcessFd } from "../../../../runtime/container/duplicate-fd.ts";
 import {
   identifyProcess,
@@ -76,9 +75,7 @@ export class Master {
     const args = [`--net=${namespacePath}`, "setpriv", ...unprivileged, ...haproxy];
     const output = openSync(this.#path("output"), "a", 0o600);
     try {
-      // A shell wrapper closes all file descriptors except stdio and the listening sockets.
-      const [shell, ...shellArgs] = withoutInheritedFiles(3 + inheritedSockets.length);
-      const child = spawn(shell, [...shellArgs, "nsenter", ...args, "-f", configFile], {
+      const child = spawn("nsenter", [...args, "-f", configFile], {
         cwd: this.#folder,
         detached: true,
         stdio: ["ignore", output, output, ...sockets],

@@ -1,9 +1,8 @@
-import { spawn } from "node:child_process";
 import { readdir, readFile } from "node:fs/promises";
 import type { Readable, Writable } from "node:stream";
 import { bindWithoutSymlinks } from "../../../../base/kernel/bind-without-symlinks.ts";
 import { preferOomKillLine } from "../../../../base/kernel/oom-protection.ts";
-import { withoutInheritedFiles } from "../../../../base/without-inherited-files.ts";
+import { spawn } from "../../../../base/spawn.ts";
 
 /** Longer stderr lines are truncated. */
 const lineLengthMax = 2_000;
@@ -78,8 +77,7 @@ export class Jail {
   }: JailOptions) {
     const settings = [folder, access, workFolder, script, ignoresSymlinks ? "yes" : ""];
     const words = [...namespaces, enterJail, "sh", ...settings, ...args];
-    const [shell, ...shellArgs] = withoutInheritedFiles();
-    const child = spawn(shell, [...shellArgs, "setpriv", ...words], { stdio: "pipe" });
+    const child = spawn("setpriv", words, { stdio: "pipe" });
     this.#child = child;
     this.ended = new Promise((resolve) => child.once("close", (code) => resolve(code ?? -1)));
     child.on("error", (error) => onMessage(error.message));
