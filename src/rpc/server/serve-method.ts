@@ -63,8 +63,9 @@ export function serveMethod(
       },
     };
     live.add(stream);
-    // Tells the caller that the call was accepted, because the first message may take long.
-    if (responseStream) call.sendMetadata(new Metadata());
+    // Tells the caller that the call was accepted, because the first message may take long. Until then, grpc-js
+    // also retains every message that the caller sends, for a retry.
+    call.sendMetadata(new Metadata());
     try {
       // Keeps the stream open when the handler stops reading early, so that it can still respond.
       const input = requestStream ? call.iterator({ destroyOnReturn: false }) : call.request;

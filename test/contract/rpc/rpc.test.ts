@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { sleep, systemClock } from "../../../src/base/clock.ts";
+import { collectGarbage } from "../../../src/base/collect-garbage.ts";
 import { ClusterError, isClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { systemRandom } from "../../../src/base/random.ts";
@@ -122,6 +123,29 @@ describe("rpc over mutual TLS", () => {
     const upload = poolOf(worker).upload(address, "Raft", "SendSnapshot", { timeoutMs: 5_000 });
     upload.end();
     await assert.rejects(upload.response, (error) => isClusterError(error, "PERMISSION_DENIED"));
+  });
+
+  it("does not make the caller of an open upload retain what it has sent", async () => {
+    const upload = poolOf(manager).upload(address, "Raft", "SendSnapshot");
+    const send = (bytes: number) =>
+      new Promise<void>((resolve, reject) => {
+        onChunk = resolve;
+        upload.write({ data: Buffer.alloc(bytes) }).catch(reject);
+      });
+    function retainedBytes(): number {
+      // The second collection waits until the buffers of the first are freed.
+      collectGarbage("all");
+      collectGarbage("all");
+      return process.memoryUsage().arrayBuffers;
+    }
+    await send(1);
+    const before = retainedBytes();
+    // In total less than the 1 MiB that grpc-js retains at most.
+    for (let count = 0; count < 90; count += 1) await send(10_000);
+    const grownBytes = retainedBytes() - before;
+    upload.end();
+    assert.equal((await upload.response).receivedBytes, 900_001);
+    assert.ok(grownBytes < 450_000, `${grownBytes} bytes`);
   });
 
   it("permits callers without a certificate only where anyone may call", async () => {
