@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { systemClock } from "../src/base/clock.ts";
-import { returnFreedMemory } from "../src/base/freed-memory.ts";
+import { returnFreedMemory, useSmallBufferPools } from "../src/base/freed-memory.ts";
 import { adaptV8ToLoad, shortenMinorCollections } from "../src/base/heap.ts";
 import { silentLogger } from "../src/base/log.ts";
 import { systemRandom } from "../src/base/random.ts";
@@ -80,6 +80,7 @@ export async function runMember(
   shortenMinorCollections(); // as the daemon does
   adaptV8ToLoad();
   returnFreedMemory();
+  useSmallBufferPools();
   const options = JSON.parse(process.argv[2] ?? "{}") as MemberOptions;
   const identity = fixedIdentity(
     JSON.parse(readFileSync(options.identityFile, "utf8")) as TlsIdentity,

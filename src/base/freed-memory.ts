@@ -7,6 +7,9 @@ const arenaMaxParameter = -8;
 /** The initial value in glibc. It must be above 64 KiB, the size of Node's buffers for sockets and pipes. */
 const mmapThresholdBytes = 128 * 1024;
 
+/** Node 20's default. Later versions use 64 KiB. */
+const bufferPoolBytes = 8 * 1024;
+
 /** How often RSS is checked, and how much it must have grown to trigger a trim. */
 const trimEveryMs = 20_000;
 const grownBytesMin = 4 * 1024 * 1024;
@@ -34,6 +37,11 @@ export function returnFreedMemory(): void {
       lowestRssBytes = process.memoryUsage.rss();
     });
   }, trimEveryMs).unref();
+}
+
+/** Small buffers are slices of a pool, and one that stays in a cache retains its whole pool. */
+export function useSmallBufferPools(): void {
+  Buffer.poolSize = bufferPoolBytes;
 }
 
 /** Returns undefined if the C library is not glibc. */

@@ -4,7 +4,7 @@ import { pino } from "pino";
 import { systemClock } from "../base/clock.ts";
 import { collectGarbage } from "../base/collect-garbage.ts";
 import { errorMessage, isClusterError } from "../base/errors.ts";
-import { returnFreedMemory } from "../base/freed-memory.ts";
+import { returnFreedMemory, useSmallBufferPools } from "../base/freed-memory.ts";
 import { adaptV8ToLoad, shortenMinorCollections } from "../base/heap.ts";
 import { protectFromOomKiller } from "../base/kernel/oom-protection.ts";
 import { skipThreadCleanupOnExit } from "../base/kernel/skip-thread-cleanup.ts";
@@ -94,6 +94,7 @@ function tuneRuntime(isInSwarm: () => boolean): void {
   optimizeLater();
   // glibc's malloc returns freed memory to the kernel.
   returnFreedMemory();
+  useSmallBufferPools();
 }
 
 /**
