@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { appendFileSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { open as openFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { systemClock } from "../../src/base/clock.ts";
+import { streamChunkBytes } from "../../src/base/young-garbage.ts";
 import { buffersMax } from "../../src/runtime/logs/search/chunk-buffers.ts";
 import { LogSearches, searchesMax } from "../../src/runtime/logs/search/log-searches.ts";
 import { type LineOptions, readLines } from "../../src/runtime/logs/whole-lines.ts";
@@ -142,6 +144,17 @@ describe("the search of a log", () => {
     assert.deepEqual([search.hasWorked(), search.hasWorked()], [true, true]);
     ending.abort();
     await assert.rejects(filtering, { code: "CANCELLED" });
+  });
+
+  it("skips to the chunk with the next match, and leaves a failed read to the daemon", async () => {
+    const misses = record(1, "-".repeat(1000)).repeat(200);
+    writeFileSync(path, misses + record(2, "hit") + misses);
+    const search = open("hit");
+    const job = { offset: 0, streams: ["stdout"] as const, sinceMs: 0, untilMs: 9 };
+    const file = await openFile(path);
+    const offset = await search.skipChunks({ ...job, fd: file.fd }).finally(() => file.close());
+    assert.equal(offset, misses.lastIndexOf("\n", streamChunkBytes - 1) + 1);
+    assert.equal(await search.skipChunks({ ...job, fd: -1 }), 0);
   });
 
   it("limits patterns, and the searches that run at once", async () => {

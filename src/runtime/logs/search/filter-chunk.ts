@@ -32,13 +32,17 @@ export interface Line extends Omit<LogEntry, "data"> {
 /** The unterminated line of each stream, carried over between chunks. */
 export type PartialLines = Record<LogEntry["stream"], Line | undefined>;
 
-export interface ChunkFilterJob {
-  /** Complete log records. Undefined at the end of the log, which flushes the partial lines. */
-  readonly chunk: Uint8Array | undefined;
-  readonly partialLines: PartialLines;
+/** What a line must satisfy besides the pattern. */
+export interface Criteria {
   readonly streams: readonly LogEntry["stream"][];
   readonly sinceMs: number;
   readonly untilMs: number;
+}
+
+export interface ChunkFilterJob extends Criteria {
+  /** Complete log records. Undefined at the end of the log, which flushes the partial lines. */
+  readonly chunk: Uint8Array | undefined;
+  readonly partialLines: PartialLines;
   readonly onlyCounts: boolean;
 }
 
@@ -48,11 +52,18 @@ export interface ChunkFilterResult {
   readonly partialLines: PartialLines;
 }
 
+export interface SkipJob extends Criteria {
+  readonly fd: number;
+  readonly offset: number;
+}
+
 /** Filters the chunks of one search. */
 export interface ChunkFilter {
   readonly hasPattern: boolean;
   readonly buffers: ChunkBuffers;
   filterChunk(job: ChunkFilterJob): Promise<ChunkFilterResult>;
+  /** Resolves with the offset at which filtering must resume (`skip-chunks.ts`). */
+  skipChunks(job: SkipJob): Promise<number>;
 }
 
 /**

@@ -41,22 +41,28 @@ export class LogSearches {
     signal.throwIfAborted();
     const thread = pattern === "" ? undefined : this.#takeThread(signal);
     const jobs = { begun: 0, done: 0, doneAtLastCheck: 0 };
+    const isReading = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+    async function runJob<T>(start: () => Promise<T>): Promise<T> {
+      signal.throwIfAborted();
+      jobs.begun += 1;
+      const result = await start();
+      jobs.done += 1;
+      return result;
+    }
     return {
       hasPattern: thread !== undefined,
       buffers: new ChunkBuffers(),
-      filterChunk: async (job) => {
-        signal.throwIfAborted();
-        jobs.begun += 1;
-        // "sift" runs `filterChunk` in the thread.
-        const result = await (thread?.call("sift", { pattern, job }) ?? this.#filterInline(job));
-        jobs.done += 1;
-        return result;
-      },
+      // "sift" runs `filterChunk` in the thread.
+      filterChunk: (job) =>
+        runJob(() => thread?.call("sift", { pattern, job }) ?? this.#filterInline(job)),
+      skipChunks: async (job) =>
+        thread ? await runJob(() => thread.call("skip", { pattern, job, isReading })) : job.offset,
       hasWorked() {
-        // True if a job was still running at the last check, or has begun since.
+        // True if a job has ended since the last check, or if one is running and does not wait for the disk.
         const { doneAtLastCheck } = jobs;
         jobs.doneAtLastCheck = jobs.done;
-        return jobs.begun > doneAtLastCheck;
+        if (jobs.done > doneAtLastCheck) return true;
+        return jobs.begun > jobs.done && Atomics.load(isReading, 0) === 0;
       },
     };
   }

@@ -7,7 +7,7 @@ import type { Pattern } from "./filter-chunk.ts";
 /** Limits the size of the compiled program, since the matching cost per character can grow with it. */
 const instructionsMax = 3000;
 /** Matches patterns that are just literals separated by `|`. These are safe and equivalent as native RegExps. */
-const literalAlternation = /^(?:[\w !"#%&',/:;<=>@`~|-]|\\[\\^$.*+?()[\]{}|])+$/;
+const literalAlternation = /^(?:[\p{L}\p{M}\w !"#%&',/:;<=>@`~|-]|\\[\\^$.*+?()[\]{}|])+$/u;
 /** Matches the flag "(?i)" at the start of the pattern or of an alternative. */
 const ignoreCase = /(?<=^|[^\\]\|)\(\?i\)/g;
 /** The UTF-8 bytes of the Kelvin sign and the long s, which RE2 case-folds to k and s. */
@@ -33,9 +33,13 @@ function buildPrefilters(pattern: string): RegExp[] | undefined {
   if (!literalAlternation.test(literals)) return undefined;
   // A colour code may interrupt a literal, so any line with an escape character is a candidate.
   const colour = new RegExp(esc, "g");
+  const bytes = Buffer.from(literals).toString("latin1");
+  // With a group, V8 compiles even a single word, which is three times as fast as its substring search.
+  const source = `(${bytes})`;
   const isCaseSensitive = literals === pattern;
-  if (isCaseSensitive) return [colour, new RegExp(literals, "g")];
-  return [colour, new RegExp(literals, "gi"), ...otherCases];
+  if (isCaseSensitive) return [colour, new RegExp(source, "g")];
+  // Only the case of ASCII letters can be ignored byte by byte.
+  return bytes === literals ? [colour, new RegExp(source, "gi"), ...otherCases] : undefined;
 }
 
 function compile(pattern: string): RE2JS {

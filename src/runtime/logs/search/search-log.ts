@@ -7,8 +7,8 @@ import { ChangeSignal, type LogOptions, type LogSource } from "../log-reader.ts"
 import { findTail } from "../log-tail.ts";
 import type {
   ChunkFilter,
-  ChunkFilterJob,
   ChunkFilterResult,
+  Criteria,
   Line,
   PartialLines,
 } from "./filter-chunk.ts";
@@ -67,7 +67,7 @@ export async function* searchLog(
 class Scan {
   readonly #files: LogFiles;
   readonly #filter: ChunkFilter;
-  readonly #criteria: Pick<ChunkFilterJob, "streams" | "sinceMs" | "untilMs">;
+  readonly #criteria: Criteria;
   /** Held until the chunk's lines are consumed, so a slow client applies backpressure to all logs in the search. */
   #buffer: Uint8Array | undefined;
   #position: ScanPosition = {
@@ -177,6 +177,7 @@ class Scan {
           offset: offset + (completeBytes || bytesRead),
           partialLines: found.partialLines,
         };
+        if (found.count === 0 && bytesRead === streamChunkBytes) await this.#skipChunks(fd);
         return found;
       }
       const { all } = this.#files;
@@ -186,6 +187,14 @@ class Scan {
     }
     this.release();
     return undefined;
+  }
+
+  /** Lets the search's thread read on by itself, since handing it a chunk takes longer than filtering one. */
+  async #skipChunks(fd: number): Promise<void> {
+    const { offset, partialLines } = this.#position;
+    if (partialLines.stdout || partialLines.stderr || !this.#files.all.includes(fd)) return;
+    const skippedTo = await this.#filter.skipChunks({ ...this.#criteria, fd, offset });
+    this.#position = { fd, offset: skippedTo, partialLines };
   }
 
   #filterChunk(chunk: Uint8Array | undefined, onlyCounts: boolean): Promise<ChunkFilterResult> {
