@@ -58,6 +58,10 @@ bench: bench-swarm bench-orchestrate bench-scheduler bench-raft bench-large-stat
 bench-swarm: machine deps-cluster deps-docker compile
 	@node dist/bench/peer-swarm.js
 
+## Compares a manager's memory with Docker Swarm's, idle and after an hour of deploys. MINUTES shortens the hour.
+bench-memory: machine deps-cluster deps-docker compile
+	@node dist/bench/hour/main.js $(if $(MINUTES),--minutes $(MINUTES))
+
 ## Compares a rolling update and scaling with Docker Swarm.
 bench-orchestrate: machine deps-cluster deps-docker compile
 	@node dist/bench/orchestrate.js

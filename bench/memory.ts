@@ -13,7 +13,7 @@ export function processesOf(namespace: string): number[] {
 
 /** Resident memory of these processes in MB (10^6 bytes). Processes that have ended are ignored. */
 export function residentMegabytes(pids: readonly number[]): number {
-  return (pids.reduce((sum, pid) => sum + residentKilobytes(pid), 0) * 1024) / 1e6;
+  return totalMegabytes(pids, "status", "VmRSS");
 }
 
 /** Resident memory of a running process in MB (10^6 bytes): now (`VmRSS`) or at its peak (`VmHWM`). */
@@ -23,20 +23,14 @@ export function memoryMegabytes(pid: number | undefined, field: "VmRSS" | "VmHWM
 }
 
 /**
- * The memory of these running processes in MB (10^6 bytes). `Pss` divides each shared page among its users, so it
+ * The memory of these processes in MB (10^6 bytes). `Pss` divides each shared page among its users, so it
  * depends on how many other Node processes run. `Pss_Anon` leaves out the pages of files.
  */
 export function proportionalMegabytes(
   pids: readonly number[],
   field: "Pss" | "Pss_Anon" = "Pss",
 ): number {
-  const kilobytes = (pid: number) =>
-    Number(
-      new RegExp(`^${field}: +(\\d+)`, "m").exec(
-        readFileSync(`/proc/${pid}/smaps_rollup`, "utf8"),
-      )?.[1],
-    );
-  return (pids.reduce((sum, pid) => sum + kilobytes(pid), 0) * 1024) / 1e6;
+  return totalMegabytes(pids, "smaps_rollup", field);
 }
 
 function isIn(pid: string, namespaceInode: number): boolean {
@@ -47,10 +41,14 @@ function isIn(pid: string, namespaceInode: number): boolean {
   }
 }
 
-function residentKilobytes(pid: number): number {
+function totalMegabytes(pids: readonly number[], file: string, field: string): number {
+  return (pids.reduce((sum, pid) => sum + kilobytes(pid, file, field), 0) * 1024) / 1e6;
+}
+
+function kilobytes(pid: number, file: string, field: string): number {
   try {
-    const status = readFileSync(`/proc/${pid}/status`, "utf8");
-    return Number(/^VmRSS:\s+(\d+) kB$/m.exec(status)?.[1] ?? 0);
+    const text = readFileSync(`/proc/${pid}/${file}`, "utf8");
+    return Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, "m").exec(text)?.[1] ?? 0);
   } catch {
     return 0;
   }

@@ -19,6 +19,9 @@ export interface Row {
   readonly target?: { readonly ofPeer: number } | { readonly atMost: number };
 }
 
+/** The target for a manager's memory, as a share of Docker Swarm's. */
+export const memoryRatioMax = 0.75;
+
 export const rows: readonly Row[] = [
   { key: "init", what: "swarm init", unit: "s" },
   { key: "join", what: "swarm join as manager, mean of 2", unit: "s", target: { ofPeer: 1 } },
@@ -46,7 +49,7 @@ export const rows: readonly Row[] = [
     key: "nodeMemory",
     what: "memory of an idle node, mean of 3",
     unit: "MB",
-    target: { ofPeer: 1 },
+    target: { ofPeer: memoryRatioMax },
   },
   {
     key: "containerMemory",
