@@ -7,6 +7,7 @@ import { scriptImage } from "../../support/cluster/script-service.ts";
 import { skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { projectRoot, type TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { lookUpOnce, withLookups } from "../../support/networks/lookup-load.ts";
+import { application, database } from "../../support/networks/lookup-site.ts";
 import { withNameServer } from "../../support/networks/name-server.ts";
 import { resolverProcesses } from "../../support/networks/resolver-processes.ts";
 import { runSleeper } from "../../support/networks/run-sleeper.ts";
@@ -15,15 +16,6 @@ import { assertAllAnswered, startRequestLoad } from "../../support/routes/reques
 import { until } from "../../support/until.ts";
 
 const waitMs = 60_000;
-const database = "mkdir /w; echo rows >/w/index.html; exec httpd -f -h /w";
-/** Looks up the database for each request, and answers only with its help. */
-const application = `mkdir -p /w/cgi-bin; cat >/w/cgi-bin/ask <<'END'
-#!/bin/sh
-ip=$(nslookup -type=a db. | sed -n 's/^Address: \\(10\\..*\\)/\\1/p')
-[ -n "$ip" ] && rows=$(wget -qO- "http://$ip/") || printf 'Status: 502 No database\\r\\n'
-printf 'Content-Type: text/plain\\r\\n\\r\\n%s' "$rows"
-END
-chmod +x /w/cgi-bin/ask; exec httpd -f -h /w`;
 
 describe("names without a daemon, in a cluster that began with 0.6.0", function () {
   this.timeout(400_000);
