@@ -13,7 +13,7 @@ export function withChangeGuardFlags(command: Command): Command {
   return command
     .option(
       "--on-undo <action>",
-      "ask, warn, refuse or refuse-all if the change guard detects a harmful change (default: x-skep-on-undo, or else ask, which only warns without a terminal)",
+      "what to do about a harmful change: ask, warn, refuse or refuse-all (default: x-skep-on-undo, or else ask, which only warns in a script)",
       (text) => parseChoice("--on-undo", text, onUndoChoices),
     )
     .option("-y, --yes", "do not ask for confirmation");
