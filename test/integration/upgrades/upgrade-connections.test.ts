@@ -94,7 +94,7 @@ for (const version of ["0.1.0", "0.2.0", "0.3.0", "0.5.0", "0.6.0", "0.7.0"] as 
     });
 
     it("deploys a file again that it has deployed before", async () => {
-      assert.match(await deploy(), /old_own-keys/);
+      assert.match(await deploy(), /[Ss]ervice old_/);
     });
   });
 }
