@@ -45,7 +45,8 @@ async function runJob(steps: Steps, job: "backup" | "prune") {
     restic: partOf({
       maintenance: { snapshotIds: steps.step("list", () => []) },
       backup: steps.step("upload", () => partOf({ snapshotId: "snapshot1" })),
-      forget: steps.step("forget"),
+      forget: () =>
+        steps.step(steps.begun.has("forget backups") ? "forget images" : "forget backups")(),
       prune: steps.step("prune"),
     }),
     clock,
@@ -64,7 +65,11 @@ inOrder("the backup of the cluster", ["upload", success], async (steps) => {
   assert.equal(status?.backupError, "");
 });
 
-inOrder("the prune of the repository", ["list", "forget", "prune", success], async (steps) => {
-  const status = await runJob(steps, "prune");
-  assert.ok(status?.prunedAt);
-});
+inOrder(
+  "the prune of the repository",
+  ["list", "forget backups", "forget images", "prune", success],
+  async (steps) => {
+    const status = await runJob(steps, "prune");
+    assert.ok(status?.prunedAt);
+  },
+);
