@@ -8,6 +8,8 @@ import { emptyAssignmentSet } from "../../../src/worker/agent/assignment-set.ts"
 import { receiveAssignments } from "../../../src/worker/agent/receive-assignments.ts";
 import { Reporter } from "../../../src/worker/agent/reporter.ts";
 import { ContainerTasks } from "../../../src/worker/executor/container-task.ts";
+import { NodeTasks } from "../../../src/worker/node-tasks.ts";
+import { VolumeDrivers } from "../../../src/worker/volumes/volume-drivers.ts";
 import { aTask } from "../../support/fakes/builders.ts";
 import { FakeClock, settle } from "../../support/fakes/fake-clock.ts";
 import { inOrder, Steps, success } from "../../support/fakes/faults.ts";
@@ -27,6 +29,30 @@ inOrder("a message with assignments", ["apply", "acknowledge"], async (steps) =>
   await settle();
   await settle();
 });
+
+// The leader stops a replaced task once all nodes have acknowledged that they no longer send traffic to it.
+for (const step of ["update the load balancers", "update the DNS"]) {
+  inOrder("the application of assignments", [step, success], (steps) => {
+    const tasks = new NodeTasks(
+      partOf({
+        overlay: {
+          apply: steps.step("update the load balancers"),
+          removeVacantSandboxes: async () => {},
+          portHolders: () => [],
+        },
+        dns: { setNames() {}, flush: steps.step("update the DNS") },
+        taskLinks: { tasks: () => [] },
+        onAssignments() {},
+        refreshDescription() {},
+        clock: new FakeClock(),
+        log,
+      }),
+      partOf({ save: async () => {} }),
+      undefined,
+    );
+    return tasks.assign(partOf({ changes: [] }), undefined);
+  });
+}
 
 inOrder("the check for a leader", ["send", success], async (steps) => {
   const clock = new FakeClock();
@@ -123,4 +149,18 @@ inOrder(
     steps.patch("remove the record", deps.records, "remove");
     return container.remove({ force: false, volumes: false });
   },
+);
+
+inOrder(
+  "the removal of a plugin's volume",
+  ["ask the plugin", "remove the record", success],
+  (steps) =>
+    new VolumeDrivers(
+      partOf({ remove: steps.step("remove the record") }),
+      partOf({ remove: steps.step("ask the plugin") }),
+      new FakeClock(),
+    ).remove(
+      partOf({ name: "data", plugin: { name: "share" }, mountpoint: "/nonexistent" }),
+      false,
+    ),
 );
