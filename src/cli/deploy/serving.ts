@@ -44,9 +44,6 @@ export async function reportServing(
     isUnchanged ? undefined : warnOfObsoleteTasks(session, "stack", release.Stack),
   ]);
   await warnOfConflicts(session, services);
-  for (const { Spec, Stopped } of services)
-    if (Stopped && untouched.includes(Spec.Name))
-      session.print(`Service ${Spec.Name} is stopped, and was left out.`);
   const outages = findOutages(release, services, untouched);
   const lacksRoutes = outcome.kind === "blocked" && outcome.part === "routes";
   const brokenBefore = isUnchanged

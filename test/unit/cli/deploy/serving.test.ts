@@ -30,7 +30,7 @@ describe("the outcome of a deploy with a stopped service", () => {
       "is serving if it left that out",
       ["shop_worker"],
       true,
-      /worker is stopped, and was left out.\n.* is serving/,
+      /^Release 2 of stack shop is serving/,
     ],
     [
       "is not serving if it includes that",
