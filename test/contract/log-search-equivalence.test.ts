@@ -7,7 +7,9 @@ import { RE2JS } from "re2js";
 import { systemClock } from "../../src/base/clock.ts";
 import { withoutColours } from "../../src/base/colour-codes.ts";
 import { streamChunkBytes } from "../../src/base/young-garbage.ts";
+import { literalsOf } from "../../src/runtime/logs/search/literals.ts";
 import { LogSearches } from "../../src/runtime/logs/search/log-searches.ts";
+import { compilePattern } from "../../src/runtime/logs/search/pattern.ts";
 import { type LineOptions, readLines } from "../../src/runtime/logs/whole-lines.ts";
 
 const patterns = [
@@ -71,6 +73,21 @@ describe("a search that skips parts of a log", () => {
       await fc.assert(property, { numRuns: 8 });
     }).timeout(120_000);
   }
+});
+
+describe("a pattern of literals", () => {
+  it("always compiles, and its prefilters hit each line that it matches", () => {
+    const unit = fc.constantFrom("a", "K", "ß", "𐐀", " ", "-", "|", "\\|", "\\\\", "\\(", "|(?i)");
+    const pattern = fc.string({ unit, minLength: 1, maxLength: 5 });
+    const line = fc.string({ unit: fc.constantFrom(..."aAkK\u212aßẞ𐐀𐐨 -|\\(") });
+    const property = fc.property(pattern, line, (given, text) => {
+      fc.pre(literalsOf(given) !== undefined);
+      const { matches, prefilters } = compilePattern(given);
+      const bytes = Buffer.from(text).toString("latin1");
+      if (matches(text)) assert.ok(prefilters?.some((one) => bytes.search(one) >= 0) ?? true);
+    });
+    fc.assert(property, { numRuns: 2_000 });
+  });
 });
 
 /** The filler has the time 0, and matches no pattern. */

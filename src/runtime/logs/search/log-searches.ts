@@ -1,5 +1,6 @@
 import { extname } from "node:path";
 import { setImmediate } from "node:timers/promises";
+import { patternLengthMax } from "../../../api/syntax/log-pattern.ts";
 import { CallThread } from "../../../base/async/call-thread.ts";
 import { ClusterError } from "../../../base/errors.ts";
 import { ChunkBuffers } from "./chunk-buffers.ts";
@@ -9,6 +10,7 @@ import {
   type ChunkFilterResult,
   filterChunk,
 } from "./filter-chunk.ts";
+import { literalsOf } from "./literals.ts";
 import type { SearchThreadMethods } from "./search-thread-main.ts";
 
 const program = new URL(`search-thread-main${extname(import.meta.url)}`, import.meta.url);
@@ -32,8 +34,10 @@ export class LogSearches {
   #lastTick: Promise<void> = Promise.resolve();
 
   /** Throws INVALID_ARGUMENT for a pattern that nodes would refuse. */
-  check(pattern: string): Promise<void> {
-    return this.#checker.call("check", pattern);
+  async check(pattern: string): Promise<void> {
+    // Literals are always valid, which saves the start of a thread.
+    if (pattern.length <= patternLengthMax && literalsOf(pattern) !== undefined) return;
+    await this.#checker.call("check", pattern);
   }
 
   /** The search lasts until `signal` is aborted. "" matches all lines. Throws RESOURCE_EXHAUSTED. */

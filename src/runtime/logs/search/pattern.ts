@@ -3,13 +3,10 @@ import { patternLengthMax } from "../../../api/syntax/log-pattern.ts";
 import { withoutColours } from "../../../base/colour-codes.ts";
 import { type ClusterError, errorMessage, invalidArgument } from "../../../base/errors.ts";
 import type { Pattern } from "./filter-chunk.ts";
+import { literalsOf } from "./literals.ts";
 
 /** Limits the size of the compiled program, since the matching cost per character can grow with it. */
 const instructionsMax = 3000;
-/** Matches patterns that are just literals separated by `|`. These are safe and equivalent as native RegExps. */
-const literalAlternation = /^(?:[\p{L}\p{M}\w !"#%&',/:;<=>@`~|-]|\\[\\^$.*+?()[\]{}|])+$/u;
-/** Matches the flag "(?i)" at the start of the pattern or of an alternative. */
-const ignoreCase = /(?<=^|[^\\]\|)\(\?i\)/g;
 /** The UTF-8 bytes of the Kelvin sign and the long s, which RE2 case-folds to k and s. */
 const otherCases = [/\xe2\x84\xaa/g, /\xc5\xbf/g];
 const esc = "\x1b";
@@ -29,8 +26,8 @@ export function compilePattern(pattern: string): Pattern {
 
 /** Builds fast native regexes that find candidate lines, so that RE2 can skip the rest. */
 function buildPrefilters(pattern: string): RegExp[] | undefined {
-  const literals = pattern.replace(ignoreCase, "");
-  if (!literalAlternation.test(literals)) return undefined;
+  const literals = literalsOf(pattern);
+  if (literals === undefined) return undefined;
   // A colour code may interrupt a literal, so any line with an escape character is a candidate.
   const colour = new RegExp(esc, "g");
   const bytes = Buffer.from(literals).toString("latin1");
