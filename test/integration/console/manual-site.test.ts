@@ -40,7 +40,7 @@ describe("the manual's site", function () {
     { query: "cron", want: "/reference/jobs.html#scheduled-jobs" },
     { query: "--update-order", want: "/guides/services.html#rolling-updates" },
     { query: "certifcate", want: "/reference/certificates.html#certificates" },
-    { query: "lost quorum", want: "/guides/running.html#lost-quorum" },
+    { query: "my site is down", want: "/guides/troubleshooting.html#the-site-is-down" },
   ];
   for (const { query, want } of searches) {
     it(`finds ${want} for "${query}" on a phone`, async () => {
