@@ -29,7 +29,8 @@ export interface DurableChange {
 
 interface Cut {
   readonly image: DiskImage;
-  readonly acknowledged: number;
+  /** What `read` may return. */
+  readonly allowed: readonly unknown[];
   readonly description: string;
 }
 
@@ -42,7 +43,7 @@ export function durableChanges(title: string, rows: Readonly<Record<string, Dura
 
 /**
  * Runs the change on a fake disk, and once more for each of its steps with that step failing. Whatever a power cut may
- * leave at any time must read as the last acknowledged state or the next one.
+ * leave at any time must read as the last acknowledged state, or as the next one once that is under way.
  */
 export async function assertDurable(row: DurableChange): Promise<void> {
   const disk = new FakeDisk();
@@ -57,7 +58,7 @@ export async function assertDurable(row: DurableChange): Promise<void> {
     for (const cut of cuts.values()) {
       const key = imageKey(cut.image);
       if (!results.has(key)) results.set(key, await readAfter(disk, row, cut));
-      checkState(row, cut, results.get(key));
+      checkState(cut, results.get(key));
     }
   } finally {
     disk.close();
@@ -67,24 +68,29 @@ export async function assertDurable(row: DurableChange): Promise<void> {
 /** Returns the steps. */
 async function recordCuts(
   disk: FakeDisk,
-  { change, states }: DurableChange,
+  { change, states, between = [] }: DurableChange,
   run: { start: DiskImage; cuts: Map<string, Cut>; failing: number | undefined },
 ): Promise<string[]> {
   const { start, cuts, failing } = run;
   let acknowledged = 0;
-  const record = (): void => {
+  const record = (isAcknowledging = false): void => {
     // Until its step fails, a run repeats the first one.
     if (failing !== undefined && disk.steps.length <= failing) return;
     const steps = disk.steps.map((step, index) => (index === failing ? `${step} (fails)` : step));
+    const isExact = isAcknowledging || acknowledged === states.length - 1;
+    const allowed = [
+      states[acknowledged],
+      ...(isExact ? [] : [states[acknowledged + 1], ...between]),
+    ];
     for (const [saved, image] of disk.images()) {
-      const key = `${acknowledged} ${imageKey(image)}`;
+      const key = `${acknowledged} ${isExact} ${imageKey(image)}`;
       const description = `${acknowledged} acknowledged; saved without a sync: ${saved}; steps:\n  ${steps.join("\n  ")}`;
-      if (!cuts.has(key)) cuts.set(key, { image, acknowledged, description });
+      if (!cuts.has(key)) cuts.set(key, { image, allowed, description });
     }
   };
   const acknowledge = (count: number): void => {
     acknowledged = count;
-    record();
+    record(true);
   };
   disk.cutPower(start);
   disk.failsAt = (_, index) => index === failing;
@@ -111,10 +117,8 @@ async function readAfter(disk: FakeDisk, { read }: DurableChange, cut: Cut): Pro
   }
 }
 
-function checkState({ states, between = [] }: DurableChange, cut: Cut, found: unknown): void {
-  const next = states.slice(cut.acknowledged, cut.acknowledged + 2);
-  const allowed = cut.acknowledged < states.length - 1 ? [...next, ...between] : next;
+function checkState({ allowed, description }: Cut, found: unknown): void {
   if (allowed.some((state) => isDeepStrictEqual(state, found))) return;
   const [got, want] = [found, allowed].map((value) => inspect(value, { depth: 5 }));
-  assert.fail(`a power cut leaves ${got}, which is not in ${want}; ${cut.description}`);
+  assert.fail(`a power cut leaves ${got}, which is not in ${want}; ${description}`);
 }

@@ -1,3 +1,4 @@
+import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
@@ -11,6 +12,7 @@ import { FileSnapshotStore } from "../../../../src/raft/storage/file-snapshot-st
 import { LevelLog } from "../../../../src/raft/storage/level-log.ts";
 import { emptyConfState } from "../../../../src/raft/storage/memory-storage.ts";
 import { durableChanges } from "../../../support/disks/durable-changes.ts";
+import { tempFolder } from "../../../support/folders.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 const [oldKey, newKey] = [newDataKey(systemRandom), newDataKey(systemRandom)];
@@ -44,18 +46,32 @@ durableChanges("Raft's snapshots", {
 });
 
 durableChanges("Raft's log", {
-  "keeps the first vote": {
+  "keeps the first votes, one in each segment": {
     change: (folder, acknowledge) =>
       withLog(openLog(folder), async (storage) => {
-        await storage.write({
-          hardState: { term: 2, vote: 7, commit: 0 },
-          entries: [],
-          sync: true,
-        });
+        await append(storage, 1, 1);
+        acknowledge();
+        await append(storage, 2, 2);
         acknowledge();
       }),
     read: readLog,
-    states: ["term 0, vote 0, after 0:", "term 2, vote 7, after 0:"],
+    states: [
+      "term 0, vote 0, after 0:",
+      "term 1, vote 1, after 0: 1.1",
+      "term 2, vote 1, after 0: 1.1 2.2",
+    ],
+  },
+  "clears the segments of a crashed process only after the database has their writes": {
+    async given(folder) {
+      const running = tempFolder("log");
+      await withLog(openLog(running), async (storage) => {
+        await append(storage, 1, 1);
+        cpSync(running, folder, { recursive: true });
+      });
+    },
+    change: async (folder) => (await openLog(folder)).close(),
+    read: readLog,
+    states: ["term 1, vote 1, after 0: 1.1"],
   },
   "keeps appends, replaced entries, a compaction and a restart": {
     given: (folder) => withLog(openLog(folder), (storage) => append(storage, 1, 1, 2)),
