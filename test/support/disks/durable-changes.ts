@@ -25,6 +25,8 @@ export interface DurableChange {
   readonly between?: readonly unknown[];
   /** Steps that never fail in the test, because the program ignores their failure on purpose. */
   readonly spares?: RegExp;
+  /** The error of a failing step, if it is not EIO. */
+  readonly errorCode?: string;
 }
 
 interface Cut {
@@ -47,6 +49,7 @@ export function durableChanges(title: string, rows: Readonly<Record<string, Dura
  */
 export async function assertDurable(row: DurableChange): Promise<void> {
   const disk = new FakeDisk();
+  disk.errorCode = row.errorCode ?? disk.errorCode;
   try {
     await disk.unobserved(() => row.given?.(disk.root));
     const start = must(disk.images().get("everything"), "the old state");

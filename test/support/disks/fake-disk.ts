@@ -15,14 +15,15 @@ const idleChecksMax = 50;
  * so their files count as not synced. Only one fake disk may be open at a time.
  *
  * Every write or sync is a step, and every step is late: it waits until the program has nothing else to do, and the
- * newest step runs first. A step that the program does not await is therefore overtaken by all that follows it.
+ * newest step runs first. A step that the program does not await is therefore overtaken by steps that begin later.
  */
 export class FakeDisk {
   readonly root = tempFolder("disk");
   /** The steps since the last power cut, such as "fsync folder/file". */
   steps: string[] = [];
-  /** Picks the steps that fail with EIO and change nothing. The first step has the index 0. */
+  /** Picks the steps that fail with `errorCode` and change nothing. The first step has the index 0. */
   failsAt: (step: string, index: number) => boolean = () => false;
+  errorCode = "EIO";
   /** Is called after each step, whether it has failed or not. */
   onStep: () => void = () => {};
   #cache = new PageCache(this.root);
@@ -123,7 +124,7 @@ export class FakeDisk {
     const step = this.#textOf(call);
     this.steps.push(step);
     if (!this.failsAt(step, this.steps.length - 1)) return;
-    throw Object.assign(new Error(`EIO: i/o error, ${step}`), { code: "EIO" });
+    throw Object.assign(new Error(`${this.errorCode}: ${step}`), { code: this.errorCode });
   }
 
   #textOf({ name, path }: DiskCall): string {

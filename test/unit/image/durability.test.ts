@@ -5,7 +5,9 @@ import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { systemClock as clock } from "../../../src/base/clock.ts";
 import { silentLogger as log } from "../../../src/base/log.ts";
+import { DamageMarks } from "../../../src/image/damage-marks.ts";
 import { PartialBlob } from "../../../src/image/downloads/partial-blob.ts";
+import { readIndex, writeIndex } from "../../../src/image/image-index.ts";
 import { ImageStore } from "../../../src/image/image-store.ts";
 import { durableChanges } from "../../support/disks/durable-changes.ts";
 import { readFiles, writeFiles } from "../../support/folders.ts";
@@ -78,6 +80,19 @@ durableChanges("the image store", {
     },
     read: async (root) => (await open(root)).steps.list().map(() => readLayer(root)),
     states: [[], ["layer"]],
+  },
+  "writes its index into the reserve on a full disk": {
+    given: (root) => writeIndex(join(root, "index"), [partOf({ id: "removed" })]),
+    change: (root) => writeIndex(join(root, "index"), []),
+    read: async (root) => (await readIndex(join(root, "index"))).length,
+    errorCode: "ENOSPC",
+    states: [1, 0],
+  },
+  "keeps a mark of damage": {
+    change: (root) => new DamageMarks(root, "blob").add("a"),
+    read: readFiles,
+    spares: /./, // If the disk fails, the mark is kept in memory only.
+    states: [{}, { "damaged-blob-a": "" }],
   },
   "trusts a damaged layer again only after its repair": {
     async given(root) {

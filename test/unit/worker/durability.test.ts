@@ -1,4 +1,4 @@
-import { mkdirSync } from "node:fs";
+import { mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { silentLogger as log } from "../../../src/base/log.ts";
@@ -181,6 +181,29 @@ durableChanges("a copy of a volume", {
     // On a failed disk, a copy is sealed in memory only.
     spares: /^writeFile data\/sealed|^fsync data$/,
     states: ["COPY_ACTIVE 1", "COPY_ACTIVE sealed 1", "COPY_ASIDE 1", "COPY_ACTIVE 1"],
+  },
+  "takes the place of data without a record, which is kept": {
+    given(root) {
+      const record = JSON.stringify(volumeIn(root, "1"));
+      writeFiles(join(root, ".copies", copyId), { "volume.json": record, "_data/row": "1" });
+      writeFiles(root, { "data/_data/row": "stray" });
+    },
+    change: async (root) => folders(root).activate(await findCopy(root)),
+    read: async (root) => [await readCopy(root), Object.values(readFiles(root)).includes("stray")],
+    states: [
+      ["COPY_ASIDE 1", true],
+      ["COPY_ACTIVE 1", true],
+    ],
+  },
+  "has durable folders for its later moves": {
+    async change(root, acknowledge) {
+      await new Trash(root, log).open();
+      acknowledge();
+      await folders(root).openInactive();
+    },
+    read: (root) => readdirSync(root).length,
+    spares: /./, // A node must start on a failed disk.
+    states: [0, 1, 2],
   },
   "is deleted only after its id is recorded": {
     async given(root) {

@@ -8,7 +8,9 @@ import { silentLogger } from "../../../../src/base/log.ts";
 import { markUnsynced } from "../../../../src/builder/cache/unsynced-marks.ts";
 import {
   copyIntoMount,
+  isCopied,
   markCopied,
+  markCopyOutdated,
 } from "../../../../src/platform/worker/managed/copy-into-mount.ts";
 import {
   dropOtherVersions,
@@ -83,6 +85,20 @@ durableChanges("files that are put into a volume or container", {
       ["done m", "1"],
     ],
     between: ["to be repeated"],
+  },
+  "are copied again once a task has used their source": {
+    given: (root) => writeFiles(root, { handed: "done m" }),
+    change: (root) => markCopyOutdated(join(root, "_data")),
+    read: (root) => isCopied(join(root, "_data")),
+    states: [true, false],
+  },
+  "count as cleaned up only when the old version is gone": {
+    given: (root) => writeFiles(root, { [oldVersion]: "old" }),
+    change: async (root) =>
+      dropOtherVersions(root, await readVersions(root, []), newVersion, async () => {}),
+    read: (root) => readdirSync(root),
+    states: [[oldVersion], [".settled"]],
+    between: [[]],
   },
   "fill a new volume from its image, or are noted as unfinished": {
     async given(root) {

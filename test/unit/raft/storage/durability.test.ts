@@ -114,6 +114,17 @@ durableChanges("Raft's log", {
 });
 
 durableChanges("a starting Raft node", {
+  "keeps the first entry of a new cluster": {
+    given: openSnapshots,
+    change: (folder, acknowledge, unobserved) =>
+      start(
+        folder,
+        unobserved(() => openLog(folder)),
+        { bootstrap: true, acknowledge },
+      ),
+    read: async (folder) => (await start(folder, openLog(folder))).commit,
+    states: [0, 1],
+  },
   "forces a new cluster with all its entries, or not at all": {
     async given(folder) {
       await openSnapshots(folder);
@@ -123,7 +134,7 @@ durableChanges("a starting Raft node", {
       start(
         folder,
         unobserved(() => openLog(folder)),
-        acknowledge,
+        { forceNewCluster: true, acknowledge },
       ),
     read: (folder) => start(folder, openLog(folder)),
     states: [
@@ -189,9 +200,11 @@ async function withNewestKeyOnly(read: (keys: DataKey[]) => Promise<string | str
   return found.length > 0 ? { new: found } : { old: await read(bothKeys) };
 }
 
-/** Forces a new cluster if `onForced` is given. */
-function start(folder: string, opening: Promise<LevelLog>, onForced?: () => void) {
-  const forceNewCluster = onForced !== undefined;
+function start(
+  folder: string,
+  opening: Promise<LevelLog>,
+  { bootstrap = false, forceNewCluster = false, acknowledge = () => {} } = {},
+) {
   let state = "";
   const stateMachine: StateMachine = {
     apply: ({ data }) => {
@@ -204,8 +217,8 @@ function start(folder: string, opening: Promise<LevelLog>, onForced?: () => void
   };
   return withLog(opening, async (storage) => {
     const deps = { storage, snapshots: await openSnapshots(folder), stateMachine, log };
-    const { commit } = await boot({ self, bootstrap: false, forceNewCluster }, deps);
-    onForced?.();
+    const { commit } = await boot({ self, bootstrap, forceNewCluster }, deps);
+    acknowledge();
     return { commit, restored: state };
   });
 }
