@@ -18,9 +18,13 @@ export const search = {
         fuzzy: (term) => (term.length > 4 ? 0.2 : false),
         prefix: (term) => term.length > 2,
         weights: { fuzzy: 0.1, prefix: 0.4 },
-        // Pages for contributors and about earlier versions come after those for users.
-        boostDocument: (path) =>
-          /^\/(decisions|internals|CONTRIBUTING|CHANGELOG|reference\/upgrading)/.test(path) ? 0.3 : 1,
+        boostDocument: (path) => {
+          if (path.startsWith("/guides/troubleshooting")) return 2;
+          // The long tables of keys contain most words.
+          if (/^\/reference\/(fields|compose)\./.test(path)) return 0.3;
+          // Pages for contributors and about earlier versions come after those for users.
+          return /^\/(decisions|internals|CONTRIBUTING|CHANGELOG|reference\/upgrading)/.test(path) ? 0.3 : 1;
+        },
       },
     },
   },
