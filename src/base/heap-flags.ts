@@ -16,6 +16,14 @@ export interface Load {
   readonly isBusy: boolean;
 }
 
+/** Times since the last check. */
+export interface Usage {
+  readonly elapsedMs: number;
+  readonly cpuMs: number;
+  /** The time in which the event loop was not idle. It includes waiting for a core. */
+  readonly activeMs: number;
+}
+
 export const noLoad: Load = { excessCpuMs: 0, isBusy: false };
 
 /** The percentage of the young generation at which it is collected, for short pauses and by V8's default. */
@@ -23,6 +31,8 @@ export const collectAtPercent = { early: 25, default: 80 };
 
 /** The share of a core that a process may use without becoming busy. */
 const quietCpuShare = 0.1;
+/** On an overloaded host, even a saturated process gets less than that share, so part of its active time counts. */
+const activeTimeWeight = 1 / 3;
 /** More than the CPU time of a start, a join or a small deploy. */
 const busyCpuMs = 1_500;
 /** Limits how long an idle process stays busy, to 30 s. */
@@ -55,8 +65,9 @@ const bytecodeAge = { short: 2, default: 6 };
 const optionalCompilers = ["sparkplug", "turbofan"];
 
 /** A process becomes busy when the bucket has filled to `busyCpuMs`, and stays busy until it is empty. */
-export function nextLoad(load: Load, cpuMs: number, elapsedMs: number): Load {
-  const filled = load.excessCpuMs + cpuMs - quietCpuShare * elapsedMs;
+export function nextLoad(load: Load, { elapsedMs, cpuMs, activeMs }: Usage): Load {
+  const workMs = Math.max(cpuMs, activeMs * activeTimeWeight);
+  const filled = load.excessCpuMs + workMs - quietCpuShare * elapsedMs;
   const excessCpuMs = Math.min(Math.max(filled, 0), excessCpuMsMax);
   return { excessCpuMs, isBusy: excessCpuMs > (load.isBusy ? 0 : busyCpuMs) };
 }

@@ -1,5 +1,12 @@
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
-import { adjustableFlags, collectAtPercent, nextLoad, noLoad, v8FlagsFor } from "./heap-flags.ts";
+import {
+  adjustableFlags,
+  collectAtPercent,
+  nextLoad,
+  noLoad,
+  type Usage,
+  v8FlagsFor,
+} from "./heap-flags.ts";
 
 /** How often the load is checked. */
 const checkIntervalMs = 1_000;
@@ -21,11 +28,15 @@ export function adaptV8ToLoad(keepsUnusedCode = () => false): void {
   const options = [...process.execArgv, ...(process.env["NODE_OPTIONS"] ?? "").split(/\s+/)];
   const hasMaglev = Number.parseInt(process.versions.node, 10) >= 24;
   const liveBytes = watchLiveBytes();
-  let [load, before, checks, handles] = [noLoad, readTimes(), 0, 0];
+  let [load, before, checks, handles] = [noLoad, readUsage(), 0, 0];
   let flags: readonly string[] = [];
   function check(): void {
-    const now = readTimes();
-    load = nextLoad(load, now.cpuMs - before.cpuMs, now.wallMs - before.wallMs);
+    const now = readUsage();
+    load = nextLoad(load, {
+      elapsedMs: now.elapsedMs - before.elapsedMs,
+      cpuMs: now.cpuMs - before.cpuMs,
+      activeMs: now.activeMs - before.activeMs,
+    });
     before = now;
     if (checks % checksPerHandleCount === 0) handles = process.getActiveResourcesInfo().length;
     checks += 1;
@@ -58,7 +69,9 @@ function watchLiveBytes(): () => number {
   return () => watch.liveBytes;
 }
 
-function readTimes(): { cpuMs: number; wallMs: number } {
+/** The usage since the start of the process. */
+function readUsage(): Usage {
   const { user, system } = process.cpuUsage();
-  return { cpuMs: (user + system) / 1000, wallMs: performance.now() };
+  const { active } = performance.eventLoopUtilization();
+  return { elapsedMs: performance.now(), cpuMs: (user + system) / 1000, activeMs: active };
 }

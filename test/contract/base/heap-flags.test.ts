@@ -105,10 +105,25 @@ describe("the load of a process", () => {
     { name: "idle time is no credit", cpuMsPerSecond: [...repeat(99, 0), 2_000], want: true },
     { name: "29 s after long work", cpuMsPerSecond: [99_000, ...repeat(29, 0)], want: true },
     { name: "30 s after long work", cpuMsPerSecond: [99_000, ...repeat(30, 0)], want: false },
+    {
+      name: "saturated on an overloaded host",
+      cpuMsPerSecond: repeat(7, 50),
+      slowdown: 20,
+      want: true,
+    },
+    {
+      name: "idle on an overloaded host",
+      cpuMsPerSecond: repeat(99, 10),
+      slowdown: 20,
+      want: false,
+    },
   ];
-  for (const { name, cpuMsPerSecond, want } of table) {
+  for (const { name, cpuMsPerSecond, slowdown = 1, want } of table) {
     it(`${name}: ${want ? "busy" : "quiet"}`, () => {
-      const load = cpuMsPerSecond.reduce((last, cpuMs) => nextLoad(last, cpuMs, 1_000), noLoad);
+      const load = cpuMsPerSecond.reduce(
+        (last, cpuMs) => nextLoad(last, { elapsedMs: 1_000, cpuMs, activeMs: cpuMs * slowdown }),
+        noLoad,
+      );
       assert.equal(load.isBusy, want);
     });
   }
