@@ -51,6 +51,8 @@ export function adaptV8ToLoad(keepsUnusedCode = () => false): void {
     for (const flag of adjustableFlags(changed, options, hasMaglev)) setFlagsFromString(flag);
     flags = desired;
   }
+  // Otherwise code that Maglev compiles while TurboFan is off could never be optimized further.
+  if (hasMaglev) setFlagsFromString("--force-emit-interrupt-budget-checks");
   check();
   setInterval(check, checkIntervalMs).unref();
 }

@@ -66,6 +66,21 @@ await setTimeout(1_100);
 process.stdout.write(JSON.stringify([small, youngMegabytes()]));
 `;
 
+/** Runs a function until the process has become busy, and ends once TurboFan has compiled it. */
+const busyProgram = `
+import { setImmediate } from "node:timers/promises";
+import { adaptV8ToLoad } from ${JSON.stringify(heap)};
+adaptV8ToLoad();
+const hot = (number) => (number * number) % 7;
+const numbers = Array.from({ length: 20_000 }, (_, number) => number);
+while (!%ActiveTierIsTurbofan(hot) && process.cpuUsage().user < 20e6) {
+  // Unlike most built-in functions, this one is never inlined.
+  Array.from(numbers, hot);
+  await setImmediate();
+}
+process.stdout.write(String(%ActiveTierIsTurbofan(hot)));
+`;
+
 describe("a process that adapts V8 to its load", () => {
   it("lets its young generation grow only once its heap is large", () => {
     const args = ["--expose-gc", "--input-type=module", "-e", growingProgram];
@@ -74,4 +89,10 @@ describe("a process that adapts V8 to its load", () => {
     const [small, large] = JSON.parse(stdout) as [number, number];
     assert.ok(small < 9 && large > 16, `${small} MB, then ${large} MB`);
   });
+
+  it("fully optimizes the code that was already hot while it was quiet", () => {
+    const args = ["--allow-natives-syntax", "--input-type=module", "-e", busyProgram];
+    const { stdout, stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });
+    assert.deepEqual([stdout, stderr], ["true", ""]);
+  }).timeout(120_000);
 });
