@@ -22,7 +22,13 @@ function spawnClosingFiles(
   if ((fd >= ${first})); then exec {fd}>&-; fi
 done
 exec "$@"`;
+  // bash warns on the program's stderr of a locale that is not installed, so these variables bypass it.
+  const variables = Object.entries(options.env ?? process.env);
+  const isLocale = ([name]: [string, unknown]) => name.startsWith("LC_");
+  const env = Object.fromEntries(variables.filter((variable) => !isLocale(variable)));
+  const locale = variables.filter(isLocale).map(([name, value = ""]) => `${name}=${value}`);
+  const command = [...(locale.length > 0 ? ["env", ...locale] : []), file, ...args];
   // --norc: Node's pipes are sockets, so bash would assume it was started by sshd and read ~/.bashrc.
   // -p: ignore $BASH_ENV.
-  return spawnChild("bash", ["--norc", "-p", "-c", script, "-", file, ...args], options);
+  return spawnChild("bash", ["--norc", "-p", "-c", script, "-", ...command], { ...options, env });
 }

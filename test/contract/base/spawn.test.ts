@@ -47,6 +47,12 @@ describe("a program that the daemon starts", () => {
     });
   }
 
+  it("gets a locale that is not installed, without a warning in its output", async () => {
+    const child = spawn("printenv", ["LC_ALL"], { env: { ...process.env, LC_ALL: "xx_XX.UTF-8" } });
+    const output = await Promise.all([text(child.stdout), text(child.stderr)]);
+    assert.deepEqual(output, ["xx_XX.UTF-8\n", ""]);
+  });
+
   it("is never started with node:child_process, which only the CLI may use", () => {
     const users = readdirSync("src", { recursive: true, encoding: "utf8" })
       .filter((path) => path.endsWith(".ts") && !/^(cli|client|project\/checkout|gen)\//.test(path))
