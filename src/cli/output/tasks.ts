@@ -63,7 +63,9 @@ export function taskNotes(tasks: readonly TaskJson[], services: ObjectNames["ser
     const error = errorOf(task);
     if (error.length <= errorLengthMax || shown.has(error)) return [];
     shown.add(error);
-    return `${taskLabel(task, services)}: ${error}`;
+    // Without this, the error of an undone release would read like the reason why the current task waits.
+    const isReplaced = !current.includes(task) && current.some((other) => isSameSlot(task, other));
+    return `${taskLabel(task, services)}${isReplaced ? " (an earlier task)" : ""}: ${error}`;
   });
   const restarts = sortTasks(current, services).flatMap((task) => {
     if (task.Status.LocalRestarts === undefined) return [];
@@ -72,6 +74,10 @@ export function taskNotes(tasks: readonly TaskJson[], services: ObjectNames["ser
     return `${taskLabel(task, services)}: its node restarted it ${times} while it had no leader; the last exit code was ${ExitCode}`;
   });
   return [...volumeNotes, ...restarts, ...longErrors, ...new Set(warnings)];
+}
+
+function isSameSlot(a: TaskJson, b: TaskJson): boolean {
+  return a.ServiceID === b.ServiceID && (a.Slot ?? a.NodeID) === (b.Slot ?? b.NodeID);
 }
 
 function hasWarning(task: TaskJson): boolean {

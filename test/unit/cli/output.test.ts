@@ -188,6 +188,15 @@ describe("task lists", () => {
     );
   });
 
+  it("tells the error of a replaced task from that of the current one", () => {
+    const Err = "a very long error that does not fit into its column, whose end has the cause";
+    const Status = { State: "failed", Err, PortStatus: {} } as const;
+    const replaced = aTask({ DesiredState: "shutdown", Status });
+    const notes = (...tasks: TaskJson[]) => taskNotes(tasks, names.services).join();
+    assert.match(notes(replaced, aTask({})), /^web\.1 \(an earlier task\): a very long/);
+    assert.match(notes(replaced, aTask({ Slot: 2 })), /^web\.1: a very long/);
+  });
+
   it("names tasks of global services after their node, and shortens errors", () => {
     const Err = "a very long error that does not fit into its column, whose end has the cause";
     const { Slot: _, ...global } = aTask({
