@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { runCommand } from "../../src/base/command.ts";
 import { Pebble } from "../support/certificates/pebble.ts";
-import { TestCluster } from "../support/cluster/test-cluster.ts";
+import { skep, TestCluster, tasksOf } from "../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../support/cluster/test-daemon.ts";
 import { Reader } from "../support/manual/reader.ts";
 import { DeployProject } from "../support/projects/deploy-project.ts";
@@ -71,6 +71,29 @@ describe(`${page}, typed as it stands`, function () {
     await reader.follow("A deploy hangs");
     shop.write({ "compose.yaml": composeFile(8000) });
     assert.match(await shop.skep(deploy), /is serving/);
+  });
+
+  it("runs the health check of a task that is still starting", async () => {
+    await skep(
+      cluster.first,
+      "service",
+      "create",
+      "--detach",
+      "--name=slow",
+      "--stop-signal=KILL",
+      "--health-cmd=ls /ready",
+      "--health-start-period=10m",
+      image,
+      "sleep",
+      "9999",
+    );
+    const { ID } = await until("a starting task", 60_000, async () =>
+      (await tasksOf(cluster.first, "slow")).find(({ Status }) => Status.State === "starting"),
+    );
+    await until("the check's output", 60_000, async () =>
+      /No such file/.test((await shop.run(`service exec ${ID.slice(0, 12)} ls /ready`)).stderr),
+    );
+    await shop.skep("service rm slow");
   });
 
   it("gets a pending task to run", async () => {

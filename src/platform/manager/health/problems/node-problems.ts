@@ -26,7 +26,7 @@ export function nodeProblems(view: StoreView, node: Node): Problem[] {
         : "";
     const text = [`node ${name} is down`, node.status.message].filter(Boolean).join(": ");
     if (isLeftBehind(view.cluster(), node.id)) {
-      const wayOut = `remove it with "skep node rm ${name}". To use its host again, run "skep swarm leave --force" there, and join it`;
+      const wayOut = `to use its host and its volumes again, run "skep swarm leave --force" there, and join it. Then, or if the host is lost, run "skep node rm ${node.id}"`;
       return [problemOf(subject, "node-down", `${text}: ${wayOut}`)];
     }
     const advice = node.status.hostAnswers

@@ -306,7 +306,7 @@ describe("the problems of nodes and backups", () => {
         cluster: { removedRaftIds: [{ nodeId: "w2", dropped: true }] },
         nodes: [node("w2", { status: { state: "DOWN", hostAnswers: true } })],
       },
-      /^node-down: node w2 is down: remove it with "skep node rm w2".*"skep swarm leave --force"/,
+      /^node-down: node w2 is down: to use .*"skep swarm leave --force".*"skep node rm w2"$/,
     ],
     "a host without its daemon that has lost a data path": [
       {
