@@ -9,6 +9,7 @@ import { checkFastPath } from "./fast-path.ts";
 import { checkFirewalls } from "./firewalls.ts";
 import { checkContainers, checkFirstService } from "./first-services.ts";
 import { checkFloating } from "./floating.ts";
+import { checkHealthChecks } from "./health-checks.ts";
 import { checkMeasures } from "./host-metrics.ts";
 import type { Hosts } from "./hosts.ts";
 import { checkIpv6 } from "./ipv6.ts";
@@ -64,6 +65,7 @@ describe("Skep as it is installed on stock Debian 12 and 13", function () {
   describe("in a new cluster", () => {
     checkUsers(theHosts);
     checkContainers(theHosts);
+    checkHealthChecks(theHosts);
     checkLiftedLimits(() => theHosts().debian12);
     // Backups need the whole processor of the manager, so they come before it has tasks to watch.
     checkVolumes(theHosts);
