@@ -41,7 +41,10 @@ export interface ExecSession {
 }
 
 export interface AbortableExec extends ExecSession {
-  /** Kills the command. For a health check, that includes all processes that it has started. */
+  /**
+   * Kills the command. For a health check that is still running, that includes all processes that it has started. Those
+   * of a finished check stay, as they would if they had closed its output.
+   */
   abort(): Promise<void>;
 }
 
@@ -111,8 +114,8 @@ export async function execIn(
     if (exited) return;
     if (cgroup === undefined) return await kill("SIGKILL");
     isAborted = true;
-    await cgroup.kill(deps.clock);
-    // runc stays for as long as any process holds the command's output open.
+    await endProbe(cgroup, pidPath, deps.clock);
+    // runc stays, and withholds the exit code, for as long as any process holds the command's output open.
     await withDeadline(deps.clock, runcExitMs, "runc", exitCode).catch(() => {
       if (!exited && streams.pid !== undefined) signalIfAlive(streams.pid, "SIGKILL");
     });
@@ -135,10 +138,17 @@ export async function killLeftoverProbes(
   { host, cgroupParent, clock }: RuntimeDeps,
 ): Promise<void> {
   for (const cgroup of await ProbeCgroup.list(host.cgroupVersion, `${cgroupParent}/${spec.id}`)) {
-    await cgroup.kill(clock);
     const configPath = await realpath(folders.config).catch(() => folders.config);
-    for (const path of execFiles(configPath, cgroup.execId)) await unlink(path).catch(() => {});
+    const [specPath, pidPath] = execFiles(configPath, cgroup.execId);
+    await endProbe(cgroup, pidPath, clock);
+    for (const path of [specPath, pidPath]) await unlink(path).catch(() => {});
   }
+}
+
+async function endProbe(cgroup: ProbeCgroup, pidPath: string, clock: Clock): Promise<void> {
+  const pid = Number(await readFile(pidPath, "utf8").catch(() => ""));
+  const hasFinished = pid > 0 && !cgroup.pids().includes(pid);
+  await (hasFinished ? cgroup.release() : cgroup.kill(clock));
 }
 
 // The process spec may contain secret variables, so it is next to the real config.json, which is then on a tmpfs.

@@ -86,14 +86,20 @@ describe("the processes of a health check", () => {
     assert.equal(await sleepsIn("shutdown"), "9000");
   });
 
-  it("stay if the check has left them behind and finished in time", async () => {
-    await start("starter", "sleep 9001 >/dev/null 2>&1 & true", 9000);
-    await until("a passed check", 60_000, async () => {
-      const { body } = await cluster.first.api("GET", "/containers/starter/json");
-      return JSON.stringify(body).includes('"Status":"healthy"');
+  for (const [name, output] of [
+    ["closed", ">/dev/null 2>&1"],
+    ["open", ""],
+  ] as const) {
+    it(`stay if the check has finished in time, and left them behind with its output ${name}`, async () => {
+      await start(name, `sleep 9001 ${output} & true`, 10);
+      await until("a passed check", 60_000, async () => {
+        const { body } = await cluster.first.api("GET", `/containers/${name}/json`);
+        return JSON.stringify(body).includes('"Status":"healthy"');
+      });
+      await cluster.first.stop();
+      await until("the end of runc", 60_000, async () => runcProcesses().length === 0);
+      await cluster.first.start();
+      assert.equal(await sleepsIn(name), "9000 9001");
     });
-    await cluster.first.stop();
-    await cluster.first.start();
-    assert.equal(await sleepsIn("starter"), "9000 9001");
-  });
+  }
 });
