@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import {
@@ -118,5 +118,27 @@ describe("a project with paths of the hosts", function () {
       125,
     );
     assert.match(output, /no node has \S+typo: create it on a node/);
+  });
+
+  it("finds the files on a host that has left and joined again", async () => {
+    for (const { ID } of await nodesOf(cluster.first))
+      await skep(cluster.first, "node", "update", "--availability", "active", ID);
+    const services = `
+  app: { <<: *base, volumes: [${srv}/kept:/a], deploy: { placement: { constraints: [node.role==worker] } } }`;
+    const project = new DeployProject(cluster.first, "again", {
+      "compose.yaml": composeOf(services),
+    });
+    await project.skep(deploy);
+    const home = must(
+      cluster.daemons.find((daemon) => existsSync(join(srvOf(daemon), "kept"))),
+      "the host with the folder",
+    );
+    writeFileSync(join(srvOf(home), "kept/upload"), "");
+    const oldId = await nodeIdOf(home);
+    await skep(home, "swarm", "leave");
+    await joinSwarm(home, "worker", cluster.first);
+    await skep(cluster.first, "node", "rm", "--force", oldId);
+    const [task] = await cluster.converged("again_app", 1, { timeoutMs: waitMs });
+    assert.equal(task?.NodeID, await nodeIdOf(home));
   });
 });
