@@ -209,7 +209,7 @@ describe("the day's work in a project's folder", function () {
       await sh("skep volume cp data:/nothing .", 1),
       /shop_data:\/nothing does not exist/,
     );
-    assert.match(await sh("skep volume cp in nothing:/", 1), /volume nothing not found/);
+    assert.match(await sh("skep volume cp in nothing:/", 1), /no node has a volume nothing/);
     assert.match(await sh("skep volume cp in data:/in/big", 1), /is a file/);
     assert.match(await sh("skep volume cp in out", 125), /one side must be VOLUME:PATH/);
     assert.match(await sh("skep volume cp - data:/ < in/big", 1), /not a tar file/);

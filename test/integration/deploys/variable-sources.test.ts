@@ -162,13 +162,15 @@ describe("the sources of variables", function () {
 
   it("need no question or restart for a stack that the client of 0.7.0 has deployed", async () => {
     const skep = join(await releasedBuild("0.7.0"), "bin/skep");
-    const owner = await clone("older", compose("older", "schema 1"), "DB=live\nSIGNUPS=on\n");
+    // 0.7.0 has no refuse-all. What only that would refuse is a warning here.
+    const composeText = compose("older", "schema 1").replace("refuse-all", "refuse");
+    const owner = await clone("older", composeText, "DB=live\nSIGNUPS=on\n");
     const older = (...words: string[]) =>
       runCommand(skep, ["-H", `unix://${cluster.first.socket}`, ...words], { cwd: owner.folder });
     await older("env", "import", ".env");
     owner.write({ ".env": "DB=dev\nDEBUG=0\n" });
     await older("deploy");
-    const ci = await clone("run4", compose("older", "schema 1"));
+    const ci = await clone("run4", composeText);
     for (const [project, shell] of [
       [ci, inCi],
       [owner, {}],
