@@ -3,6 +3,9 @@ import * as build from "../gen/version.ts";
 /** The version of the daemon and the CLI, from package.json. */
 export const skepVersion = build.version;
 
+/** The only other release that may run beside this one, as a node or as a client. */
+export const previousVersion = "0.8.0";
+
 /**
  * The short id and the time (RFC 3339) of the commit that was built; both are "" when the sources were not in a git
  * repository.

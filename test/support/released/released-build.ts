@@ -23,10 +23,11 @@ export const releases = {
   "0.5.0": "cf816ad1",
   "0.6.0": "2afce078",
   "0.7.0": "763b1fcc",
+  "0.8.0": "296f984fa",
 } as const;
 
 /** CI tests the upgrade from this one. */
-export const previousRelease = "0.7.0";
+export const previousRelease = "0.8.0";
 
 /** Scripts are recorded from 0.6.0 on. */
 export const versionsWithScripts = (Object.keys(releases) as (keyof typeof releases)[]).filter(
