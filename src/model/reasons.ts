@@ -1,12 +1,9 @@
+import { taskReasonFromTexts, updateReasonFromText } from "../api/syntax/reasons/from-texts.ts";
 import type {
   TaskReasonInfo,
   TaskReasonKind,
   UpdateReasonInfo,
 } from "../api/syntax/reasons/kinds.ts";
-import {
-  taskReasonFromTexts,
-  updateReasonFromText,
-} from "../api/syntax/reasons/older-versions/from-texts.ts";
 import type { Service } from "../gen/skep/Service.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import type { TaskStatus } from "../gen/skep/TaskStatus.ts";

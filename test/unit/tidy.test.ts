@@ -169,7 +169,7 @@ const matchesMessage = [
 /** The first file reads older nodes and dockerd. The others read the kernel, Node, libraries and other programs. */
 const mayMatchMessages = [
   "platform/manager/monitoring/history/store/segment-files.ts",
-  "api/syntax/reasons/older-versions/from-texts.ts",
+  "api/syntax/reasons/from-texts.ts",
   "base/errors.ts",
   "project/load/parse.ts",
   "client/connection/open-transport.ts",

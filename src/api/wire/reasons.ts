@@ -1,8 +1,5 @@
+import { taskReasonFromTexts, updateReasonFromText } from "../syntax/reasons/from-texts.ts";
 import { isPull, type TaskReasonKind, type UpdateReasonInfo } from "../syntax/reasons/kinds.ts";
-import {
-  taskReasonFromTexts,
-  updateReasonFromText,
-} from "../syntax/reasons/older-versions/from-texts.ts";
 import type { ServiceJson } from "./service.ts";
 import type { TaskJson } from "./task.ts";
 

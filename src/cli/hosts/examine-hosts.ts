@@ -1,4 +1,3 @@
-import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { InfoJson } from "../../api/wire/system.ts";
 import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
@@ -68,10 +67,7 @@ export async function examineHosts(
 export async function readDaemon(client: ApiClient): Promise<DaemonState> {
   const { ServerVersion, Swarm, Containers } = await callWithTimeout(client.system.info);
   const version = parseSkepVersion(ServerVersion);
-  if (version === undefined)
-    throw new Error(
-      `the daemon at ${client.host} is not Skep ${firstVersion("host-commands")} or later`,
-    );
+  if (version === undefined) throw new Error(`the daemon at ${client.host} is not Skep's`);
   const { LocalNodeState: state, NodeID: nodeId, ControlAvailable: isManager } = Swarm;
   return {
     version,

@@ -1,10 +1,9 @@
 import type { Command } from "commander";
 import { drainLabel, stopsBlocked } from "../../api/syntax/drain-label.ts";
-import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import { taskReason } from "../../api/wire/reasons.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
-import { daemonHas } from "../../client/connection/daemon-features.ts";
+import { requireSkepd } from "../../client/connection/require-skepd.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { parseDuration } from "../../project/values/values.ts";
 import { type ChangeGuardFlags, withChangeGuardFlags } from "../guard/choose-action.ts";
@@ -69,9 +68,7 @@ export function addNodeDrain(node: Command, open: OpenSession): void {
       const timeoutMs =
         timeout === undefined ? undefined : parseDuration("--timeout", timeout) / 1e6;
       const session = open();
-      if (stopBlocked && !(await daemonHas(session.client, "stopping-drains"))) {
-        throw new Error(`--stop-blocked needs skepd ${firstVersion("stopping-drains")} or later`);
-      }
+      if (stopBlocked) await requireSkepd(session.client, "--stop-blocked");
       const nodeId = (await getNode(session, name)).ID;
       await warnOfLocalData(session, nodeId, name, { mayRefuse: true });
       await guardDrain(session, nodeId, flags);

@@ -1,5 +1,7 @@
-import { unreportedVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
+
+/** Stands for the version of a node that reports none. It is older than every release. */
+const unreportedVersion = "0.0.0";
 
 /**
  * Extracts Skep's version from the engine version, "DOCKER+skep.VERSION". Undefined for Docker and the earliest Skep.

@@ -1,5 +1,5 @@
+import { errorReasonFromText } from "../../api/syntax/reasons/from-texts.ts";
 import type { ErrorReason } from "../../api/syntax/reasons/kinds.ts";
-import { errorReasonFromText } from "../../api/syntax/reasons/older-versions/from-texts.ts";
 import type { GuardFindingJson } from "../../api/wire/guard.ts";
 
 /** An error response from the daemon or the web console's server. In the browser, status 0 means no response. */

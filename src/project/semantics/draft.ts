@@ -3,7 +3,6 @@ import {
   type OptionKey,
   optionLabels,
 } from "../../api/syntax/compose-labels.ts";
-import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { serviceNameOf } from "../names.ts";
 import type { Problems } from "../problems.ts";
@@ -79,7 +78,6 @@ export class ServiceDraft {
   /** The Compose-only keys that were skipped because the service keeps stack semantics. */
   readonly skippedKeys = new Set<string>();
   readonly #problems: Problems;
-  readonly #oldManagers: readonly string[];
 
   constructor(
     service: ProjectService,
@@ -94,7 +92,6 @@ export class ServiceDraft {
     this.deployedSpec = deployedSpecOf(context, service.name);
     this.keepsStackSemantics = keepsStackSemantics(context, service.name);
     this.#problems = problems;
-    this.#oldManagers = context.oldManagers;
   }
 
   /**
@@ -107,11 +104,6 @@ export class ServiceDraft {
 
   /** Stores a setting in an option label, because Docker's service spec has no field for it. */
   setOption(key: OptionKey, value: string | number): void {
-    if (this.#oldManagers.length > 0)
-      this.error(
-        key,
-        `it needs Skep ${firstVersion("container-options")}; upgrade ${this.#oldManagers.join(", ")} first`,
-      );
     this.fields.labels = { ...this.fields.labels, [optionLabels[key]]: String(value) };
   }
 

@@ -1,18 +1,13 @@
 import { isIP } from "node:net";
-import { firstVersion, predates } from "../../api/syntax/older-versions/first-versions.ts";
 import { child, textOf } from "../load/tree.ts";
-import type { ServiceDraft, UpContext } from "./draft.ts";
+import type { ServiceDraft } from "./draft.ts";
 import { networksOf } from "./networks.ts";
 
 /**
  * Lets `dns` refer to a service of the project, by its key or by its static `ipv4_address`. Such a list is stored in a
  * label, because Docker clients accept only IP addresses in the API field.
  */
-export function rewriteNameServers(
-  draft: ServiceDraft,
-  drafts: readonly ServiceDraft[],
-  { nodes }: UpContext,
-): void {
+export function rewriteNameServers(draft: ServiceDraft, drafts: readonly ServiceDraft[]): void {
   const servers = (draft.fields.dns ?? []).map(
     (text) => drafts.find((candidate) => fixedAddressesOf(candidate).includes(text))?.name ?? text,
   );
@@ -30,14 +25,6 @@ export function rewriteNameServers(
         "dns",
         `it cannot reach ${name}; give both a common network, and no network_mode`,
       );
-  }
-  const outdatedNodes = nodes.filter(({ version }) => predates(version, "named-dns"));
-  if (outdatedNodes.length > 0) {
-    const hostnames = outdatedNodes.map(({ hostname }) => hostname).join(", ");
-    draft.error(
-      "dns",
-      `a service as name server needs Skep ${firstVersion("named-dns")}; upgrade ${hostnames} first`,
-    );
   }
   delete draft.fields.dns;
   draft.setOption("dns", servers.join());

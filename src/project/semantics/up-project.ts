@@ -55,7 +55,7 @@ export function decodeUpProject(
   for (const draft of drafts) {
     checkBoundVolumes(draft, volumes, client.variables("PWD"));
     rewriteRestart(draft, drafts);
-    rewriteNameServers(draft, drafts, context);
+    rewriteNameServers(draft, drafts);
     rewriteContainer(draft, context, client);
     // A service that will be renamed stays reachable under its original name.
     if (dnsSafeKey(context.stack, draft.name) !== draft.name)

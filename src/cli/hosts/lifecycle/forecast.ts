@@ -1,4 +1,3 @@
-import { firstVersion } from "../../../api/syntax/older-versions/first-versions.ts";
 import type { NodeJson } from "../../../api/wire/node.ts";
 import type {
   LossJson,
@@ -7,7 +6,6 @@ import type {
   SwarmCheckQuery,
 } from "../../../api/wire/swarm-check.ts";
 import { must } from "../../../base/assert.ts";
-import { hasReason, hasStatus } from "../../../client/routes/api-error.ts";
 import { withRetry } from "../../retry-request.ts";
 import type { Session } from "../../session.ts";
 import { callWithTimeout } from "../examine-hosts.ts";
@@ -17,17 +15,9 @@ export async function checkNodes(
   session: Session,
   query: SwarmCheckQuery,
 ): Promise<readonly NodeCheckJson[]> {
-  try {
-    const check = () =>
-      callWithTimeout((options) => session.client.swarm.check({ ...query, ...options }));
-    return (await withRetry(session, check)).Nodes;
-  } catch (cause) {
-    if (!hasReason(cause, "unknown-route") && !hasStatus(cause, 501)) throw cause;
-    throw new Error(
-      `This needs Skep ${firstVersion("node-checks")} or later on the managers.\nRun "skep node upgrade" first.`,
-      { cause },
-    );
-  }
+  const check = () =>
+    callWithTimeout((options) => session.client.swarm.check({ ...query, ...options }));
+  return (await withRetry(session, check)).Nodes;
 }
 
 export async function forecastNodeLoss(session: Session, { ID }: NodeJson): Promise<LossJson> {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import { updateReasonFromText } from "../../../../../src/api/syntax/reasons/from-texts.ts";
 import type { TaskReasonKind } from "../../../../../src/api/syntax/reasons/kinds.ts";
-import { updateReasonFromText } from "../../../../../src/api/syntax/reasons/older-versions/from-texts.ts";
 import { must } from "../../../../../src/base/assert.ts";
 import type { ServiceInput } from "../../../../../src/gen/skep/Service.ts";
 import type { Task, TaskInput } from "../../../../../src/gen/skep/Task.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
 import { pullNote, type Transfer } from "../../../../../src/api/syntax/pull-note.ts";
+import { taskReasonFromTexts } from "../../../../../src/api/syntax/reasons/from-texts.ts";
 import { isPull } from "../../../../../src/api/syntax/reasons/kinds.ts";
-import { taskReasonFromTexts } from "../../../../../src/api/syntax/reasons/older-versions/from-texts.ts";
 import { must } from "../../../../../src/base/assert.ts";
 import { ClusterError } from "../../../../../src/base/errors.ts";
 import { silentLogger } from "../../../../../src/base/log.ts";

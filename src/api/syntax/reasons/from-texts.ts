@@ -1,4 +1,4 @@
-import type { ErrorReason, TaskReasonInfo, TaskReasonKind, UpdateReasonInfo } from "../kinds.ts";
+import type { ErrorReason, TaskReasonInfo, TaskReasonKind, UpdateReasonInfo } from "./kinds.ts";
 
 // dockerd and Skep before 0.4.0 report reasons only as English text, and only this file parses that text. The patterns
 // match released versions, so do not update them when our own messages change.
