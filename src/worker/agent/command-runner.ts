@@ -6,8 +6,6 @@ import type { NodeReportInput } from "../../gen/skep/NodeReport.ts";
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { NodeCommandHandlers } from "../../rpc/node-commands.ts";
-import { legacyCommandsIn } from "./older-versions/commands.ts";
-import { sendReport } from "./send-report.ts";
 
 const timeoutMs = 5_000;
 const triesMax = 3;
@@ -41,7 +39,7 @@ export class NodeCommandRunner {
   handleMessage(message: SessionMessage): void {
     const before = this.#commands;
     this.#commands = new Map();
-    for (const { kind, ...payloads } of [...message.orders, ...legacyCommandsIn(message)]) {
+    for (const { kind, ...payloads } of message.orders) {
       const command = kind && payloads[kind];
       const handler = kind && this.#handlers[kind];
       if (!command || !handler) continue;
@@ -61,7 +59,7 @@ export class NodeCommandRunner {
 
   async #send(report: NodeReportInput): Promise<void> {
     const { channels, clock, log } = this.#deps;
-    const send = () => sendReport(channels, this.#leader, report, timeoutMs);
+    const send = () => channels.unary(this.#leader, "Dispatcher", "Report", report, { timeoutMs });
     await retry(send, { attemptsMax: triesMax, clock, delayMs: retryMs }).catch((error: unknown) =>
       log.debug({ err: errorMessage(error) }, "could not report on an order"),
     );

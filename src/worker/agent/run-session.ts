@@ -8,7 +8,6 @@ import type { AttachNetworkResponse } from "../../gen/skep/AttachNetworkResponse
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { DescriptionSender } from "./description-sender.ts";
-import { statusesByCalls } from "./older-versions/status-calls.ts";
 import { receiveAssignments } from "./receive-assignments.ts";
 import type { Refusal } from "./refusal.ts";
 import type { SendStatuses } from "./reporter.ts";
@@ -16,6 +15,7 @@ import {
   answerRollCall,
   busyTimeoutMs,
   type HeartbeatDeps,
+  type HeartbeatSession,
   sendHeartbeats,
 } from "./send-heartbeats.ts";
 
@@ -122,11 +122,11 @@ export async function runSession(attempt: SessionAttempt, deps: SessionDeps): Pr
       openTimer.cancel();
       const { sessionId } = message;
       attempt.onOpen(sessionId);
+      const opened = { address, sessionId, signal };
       const options = { timeoutMs: attachTimeoutMs, signal: stopping };
-      listener.connected(address, statusSender(attempt, message, deps), (request) =>
+      listener.connected(address, statusSender(opened, deps), (request) =>
         channels.unary(address, "Dispatcher", "AttachNetwork", { ...request, sessionId }, options),
       );
-      const opened = { address, sessionId, signal };
       backgroundLoops.push(
         sendHeartbeats(opened, deps).catch(end),
         receiveAssignments(opened, deps).catch(end),
@@ -149,12 +149,9 @@ export async function runSession(attempt: SessionAttempt, deps: SessionDeps): Pr
 }
 
 function statusSender(
-  { address, session, stopping }: SessionAttempt,
-  { sessionId, takesStatusStream: leaderSupportsStream }: SessionMessage,
+  { address, sessionId, signal }: HeartbeatSession,
   { channels }: SessionDeps,
 ): SendStatuses {
-  if (!leaderSupportsStream)
-    return statusesByCalls({ address, sessionId, signal: stopping }, channels);
-  const exchange = channels.exchange(address, "Dispatcher", "StreamTaskStatus", session.signal);
+  const exchange = channels.exchange(address, "Dispatcher", "StreamTaskStatus", signal);
   return async (updates) => void (await exchange.ask({ sessionId, updates }, busyTimeoutMs));
 }

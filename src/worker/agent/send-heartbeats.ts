@@ -55,10 +55,8 @@ export async function sendHeartbeats(
       { timeoutMs: busyTimeoutMs, signal },
     );
     const periodMs = durationMs(response.period, periodDefaultMs);
-    const leaderSupportsStream = response.takesStream;
-    const delayMs = leaderSupportsStream ? periodMs / ticksPerPeriod(periodMs) : periodMs;
-    await sleep(deps.clock, delayMs, signal);
-    if (leaderSupportsStream) await streamHeartbeats(session, periodMs, deps);
+    await sleep(deps.clock, periodMs / ticksPerPeriod(periodMs), signal);
+    await streamHeartbeats(session, periodMs, deps);
   };
   // A slow manager is no reason to end the session. A broken connection ends the session's stream.
   const isRetryable = (error: unknown) =>

@@ -1,19 +1,13 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
-import { ClusterError } from "../../../src/base/errors.ts";
 import { silentLogger as log } from "../../../src/base/log.ts";
 import type { NodeReport, NodeReportInput } from "../../../src/gen/skep/NodeReport.ts";
 import type { SessionMessage } from "../../../src/gen/skep/SessionMessage.ts";
 import { NodeRpc } from "../../../src/manager/dispatcher/node-rpc.ts";
-import {
-  commandFields,
-  olderReportHandlers,
-} from "../../../src/manager/dispatcher/older-versions/commands.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
 import type { NodeCommandKind } from "../../../src/rpc/node-commands.ts";
 import { checkReportSize } from "../../../src/rpc/node-commands.ts";
 import { NodeCommandRunner } from "../../../src/worker/agent/command-runner.ts";
-import { aNode } from "../../support/fakes/builders.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
 
 describe("NodeCommandRunner", () => {
@@ -56,38 +50,25 @@ describe("an order between the leader and a node", () => {
   } satisfies Required<Pick<NodeReportInput, NodeCommandKind>>;
 
   for (const kind of Object.keys(reports) as NodeCommandKind[])
-    for (const isOlder of kind === "witness" ? [false] : [false, true])
-      it(`of kind ${kind} is answered by ${isOlder ? "its own" : "the common"} field and method`, async () => {
-        const clock = new FakeClock();
-        const nodes = new NodeRpc(clock, () => {});
-        const report = async (one: NodeReport) => {
-          nodes.report("a", one);
-          return {};
-        };
-        const handlers = new Map(
-          Object.entries(isOlder ? olderReportHandlers(report) : { report }),
-        );
-        const channels = {
-          async unary(_leader: string, _service: string, method: string, request: unknown) {
-            const handler = handlers.get(method.replace("R", "r"));
-            if (handler === undefined) throw new ClusterError("UNIMPLEMENTED", method);
-            const type = isOlder ? `${method}Request` : "NodeReport";
-            return (await handler(decoded<never>(type, request as object), {} as never)) as never;
-          },
-        };
-        const asked = nodes.request({ kind, id: "o", timeoutMs: 1_000 }, [["a", { id: "o" }]]);
-        const node = aNode({ description: { features: [isOlder ? "routes" : "orders"] } });
-        const message = decoded<SessionMessage>(
-          "SessionMessage",
-          commandFields(node, nodes.commandsFor("a")),
-        );
-        assert.equal(message.orders.length, isOlder ? 0 : 1);
-        new NodeCommandRunner(
-          { [kind]: async () => reports[kind] },
-          { channels, clock, log },
-        ).handleMessage(message);
-        assert.match(JSON.stringify((await asked).get("a")), /"mark"|4711/);
-      });
+    it(`of kind ${kind} is answered`, async () => {
+      const clock = new FakeClock();
+      const nodes = new NodeRpc(clock, () => {});
+      const channels = {
+        async unary(_leader: string, _service: string, method: string, request: unknown) {
+          assert.equal(method, "Report");
+          nodes.report("a", decoded("NodeReport", request as object));
+          return {} as never;
+        },
+      };
+      const asked = nodes.request({ kind, id: "o", timeoutMs: 1_000 }, [["a", { id: "o" }]]);
+      const orders = nodes.commandsFor("a");
+      const message = decoded<SessionMessage>("SessionMessage", { orders });
+      new NodeCommandRunner(
+        { [kind]: async () => reports[kind] },
+        { channels, clock, log },
+      ).handleMessage(message);
+      assert.match(JSON.stringify((await asked).get("a")), /"mark"|4711/);
+    });
 
   it("has a limit for each kind of report", () => {
     const error = "x".repeat(100_000);

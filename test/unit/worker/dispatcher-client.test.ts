@@ -8,7 +8,7 @@ import type {
 import type { NodeDescription } from "../../../src/gen/skep/NodeDescription.ts";
 import type { SessionMessage } from "../../../src/gen/skep/SessionMessage.ts";
 import type { TaskStatusUpdateInput } from "../../../src/gen/skep/TaskStatusUpdate.ts";
-import type { ChannelPool, StreamOptions } from "../../../src/rpc/channel-pool.ts";
+import type { ChannelPool, StreamOptions, UploadCall } from "../../../src/rpc/channel-pool.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
 import { DispatcherClient } from "../../../src/worker/agent/dispatcher-client.ts";
 import type { SessionListener } from "../../../src/worker/agent/run-session.ts";
@@ -55,12 +55,18 @@ class FakeManagers implements Pick<ChannelPool, "unary" | "serverStream" | "uplo
     return { period: { seconds: 5, nanos: 0 } } as Response;
   }
 
-  exchange(): never {
-    throw new ClusterError("UNIMPLEMENTED", "these managers take no stream of statuses");
+  exchange(address: string, _service: string, method: string): never {
+    const ask = async () => void this.calls.push(`${address} ${method}`);
+    return { ask } as never;
   }
 
-  upload(): never {
-    throw new ClusterError("UNIMPLEMENTED", "these managers take no stream of heartbeats");
+  /** Takes one heartbeat and ends the stream, which makes the agent ask for the period again. */
+  upload<Request, Response>(): UploadCall<Request, Response> {
+    let end = () => {};
+    const response = new Promise<Response>((resolve) => {
+      end = () => resolve({} as Response);
+    });
+    return { write: async () => end(), response, end, cancel() {} };
   }
 
   async *serverStream<Request, Response>(
@@ -384,7 +390,7 @@ describe("DispatcherClient", () => {
     await start("m2");
     await managers.openSession();
     await listener.send([{ taskId: "t1" }]);
-    assert.equal(managers.calls.at(-1), "m2 UpdateTaskStatus");
+    assert.equal(managers.calls.at(-1), "m2 StreamTaskStatus");
     await managers.breakSession(new ClusterError("UNAVAILABLE", "gone"));
     assert.equal(listener.events.at(-1), "disconnected");
     const before = managers.calls.filter((call) => call.endsWith("Heartbeat")).length;

@@ -18,7 +18,7 @@ describe("heartbeats in a stream", () => {
     const channels: HeartbeatDeps["channels"] = {
       async unary<_, Response>() {
         sent.push("call");
-        return { period: { seconds, nanos: 0 }, takesStream: true } as Response;
+        return { period: { seconds, nanos: 0 } } as Response;
       },
       upload: <_, Response>() => ({
         write: async () => void sent.push("message"),
@@ -53,8 +53,7 @@ describe("heartbeats in a stream", () => {
       const clock = new FakeClock();
       const sent: StreamedHeartbeatInput[] = [];
       const channels: HeartbeatDeps["channels"] = {
-        unary: async <_, Response>() =>
-          ({ period: { seconds: 10, nanos: 0 }, takesStream: true }) as Response,
+        unary: async <_, Response>() => ({ period: { seconds: 10, nanos: 0 } }) as Response,
         upload: () => ({
           write: async (message) => void sent.push(message as StreamedHeartbeatInput),
           response: new Promise(() => {}),

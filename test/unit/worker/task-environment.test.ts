@@ -1,9 +1,7 @@
 import type { EndpointAssignment } from "../../../src/gen/skep/EndpointAssignment.ts";
-import type { NodeReportInput } from "../../../src/gen/skep/NodeReport.ts";
 import type { ServiceAssignment } from "../../../src/gen/skep/ServiceAssignment.ts";
 import type { Shortage } from "../../../src/gen/skep/Shortage.ts";
 import type { Task } from "../../../src/gen/skep/Task.ts";
-import { legacyReportCall } from "../../../src/worker/agent/older-versions/commands.ts";
 import { isTransientState } from "../../../src/worker/agent/reporter.ts";
 import { forwardingOf } from "../../../src/worker/executor/forwarding.ts";
 import { type HealthStatus, nextProbeDelayMs } from "../../../src/worker/executor/health-check.ts";
@@ -105,11 +103,6 @@ table("a running task", (desired: Task["desiredState"]) => nextTaskStep(desired,
   "is watched otherwise": ["RUNNING", "wait"],
 });
 
-table("a leader before 0.6.0 gets", (given: NodeReportInput) => legacyReportCall(given)?.[0], {
-  probes: [{ probes: {} }, "ReportProbes"],
-  traffic: [{ traffic: {} }, "ReportTraffic"],
-  "nothing for probes under way": [{ probes: {}, isAtWork: true }, undefined],
-});
 const usedUp = (resource: string) => [{ resource, isUsedUp: true, message: "" }];
 
 table(

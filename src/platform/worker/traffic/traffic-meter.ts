@@ -3,7 +3,6 @@ import { errorMessage } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { ReportTrafficRequestInput } from "../../../gen/skep/ReportTrafficRequest.ts";
 import type { ChannelPool } from "../../../rpc/channel-pool.ts";
-import { sendReport } from "../../../worker/agent/send-report.ts";
 import { parseSamples, samplesCommand } from "../proxy/plans/samples.ts";
 import type { RunningProxy } from "../proxy/proxy-deps.ts";
 import type { Ejector } from "./ejection/ejector.ts";
@@ -98,9 +97,9 @@ export class TrafficMeter {
 
   send(request: ReportTrafficRequestInput): void {
     if (this.#leader === undefined) return;
-    sendReport(this.#deps.channels, this.#leader, { traffic: request }, timeoutMs).catch(
-      (error: unknown) => this.#logFailure(error),
-    );
+    this.#deps.channels
+      .unary(this.#leader, "Dispatcher", "Report", { traffic: request }, { timeoutMs })
+      .catch((error: unknown) => this.#logFailure(error));
   }
 
   #isStillQuiet(socketPath: string, tcpCounters: string | undefined): boolean {
