@@ -33,9 +33,9 @@ import { KeyVault } from "./keys/key-vault.ts";
 import { DaemonMetrics } from "./metrics/daemon-metrics.ts";
 import { serveMetrics } from "./metrics/metrics-server.ts";
 import { serveInTasks } from "./metrics/task-endpoints.ts";
+import { resolveIpReach } from "./migrations/ip-reach.ts";
 import { openResolverFolder } from "./networks/open-resolver.ts";
 import { versionData } from "./node-info.ts";
-import { resolveIpReach } from "./older-versions/ip-reach.ts";
 import { StateDir } from "./state/state-dir.ts";
 import { SwarmView } from "./state/swarm-view.ts";
 

@@ -25,12 +25,12 @@ import type { VolumeUser } from "../worker/volumes/volume-users.ts";
 import { Volumes } from "../worker/volumes/volumes.ts";
 import { type DaemonConfig, socketPathsOf } from "./config/config.ts";
 import type { LocalEvents } from "./events/local-events.ts";
+import type { OtherPortsDefault } from "./migrations/ip-reach.ts";
 import { clusterTraffic, dataPathOf } from "./networks/cluster-traffic.ts";
 import { NodeNetworks } from "./networks/node-networks.ts";
 import { openResolver } from "./networks/open-resolver.ts";
 import { RouterNamespaces } from "./networks/router-namespaces.ts";
 import { swarmAddresses, swarmSubnets } from "./networks/swarm-networks.ts";
-import type { OtherPortsDefault } from "./older-versions/ip-reach.ts";
 import type { StateDir } from "./state/state-dir.ts";
 import type { SwarmView } from "./state/swarm-view.ts";
 

@@ -1,4 +1,4 @@
-import { ClusterError, errorMessage, isClusterError } from "../base/errors.ts";
+import { ClusterError, errorMessage, } from "../base/errors.ts";
 import type { FindNeededImagesResponse } from "../gen/skep/FindNeededImagesResponse.ts";
 import type { StoredImage } from "../image/image-index.ts";
 import type { ImageStore } from "../image/image-store.ts";
@@ -72,12 +72,9 @@ export async function findNeededInSwarm(
     }
     return needed;
   } catch (cause) {
-    const reason = isClusterError(cause, "UNIMPLEMENTED")
-      ? "the leader runs an older version"
-      : errorMessage(cause);
     throw new ClusterError(
       "UNAVAILABLE",
-      `all images stay, because it is unknown which ones services need: ${reason}`,
+      `all images stay, because it is unknown which ones services need: ${errorMessage(cause)}`,
       { cause },
     );
   }

@@ -161,6 +161,6 @@ export interface LocalNode {
   prepareRelay(request: Omit<ExecCommandInput, "oneOff" | "build" | "openStdin">): StartRun;
   /** Merged log lines of the requested tasks from all nodes. It ends after the last line unless `follow` is set. */
   serviceLogs(request: ServiceLogsRequest, signal: AbortSignal): AsyncIterable<LogMessage>;
-  /** Throws INVALID_ARGUMENT, or FAILED_PRECONDITION while a manager is too old for a search of the swarm. */
-  checkLogPattern(pattern: string, scope: "swarm" | "node"): Promise<void>;
+  /** Throws INVALID_ARGUMENT. */
+  checkLogPattern(pattern: string): Promise<void>;
 }

@@ -85,7 +85,7 @@ function resolveWithoutLeader(manager: Manager, name: string): ResolveTagRespons
   return known.digest === "" ? known : undefined;
 }
 
-/** Resolves a tag at the leader. Returns undefined if the leader is too old to support image sharing. */
+/** Resolves a tag at the leader. Returns undefined on a node without image sharing. */
 async function askLeader(
   worker: NodeWorker | undefined,
   reference: string,
@@ -96,7 +96,6 @@ async function askLeader(
       throw new ClusterError("UNAVAILABLE", "this node is locked or still starting");
     return await worker.platform?.sharing.catalog.resolveTag({ reference, isBase });
   } catch (cause) {
-    if (isClusterError(cause, "UNIMPLEMENTED")) return undefined;
     if (isClusterError(cause, "FAILED_PRECONDITION")) return ambiguous;
     throw new ClusterError(
       "UNAVAILABLE",

@@ -11,7 +11,6 @@ import { apparmorProblems, pressureProblem, warningText } from "../../doctor/dia
 import { examineHost } from "../../doctor/examine-host.ts";
 import type { LogMessage } from "../../gen/skep/LogMessage.ts";
 import { subnetsOf } from "../../local-networks/local-state.ts";
-import { requireFeature } from "../../model/features/availability.ts";
 import { toTimestamp } from "../../model/time.ts";
 import type { ClusterApi } from "../../rest/backend/cluster-api.ts";
 import type { NetworkBackend } from "../../rest/backend/networks.ts";
@@ -27,8 +26,6 @@ import type { HostParts } from "../host-parts.ts";
 import { assignedNetwork } from "../networks/assigned-networks.ts";
 import { clearTrafficOf } from "../networks/cluster-traffic.ts";
 import { nodeInfo, versionData } from "../node-info.ts";
-import { requirePortAddresses } from "../older-versions/leader-checks.ts";
-import { withTaskName } from "../older-versions/task-names.ts";
 import { type DiskDeps, openDisk } from "../open-disk.ts";
 import { NodeRepository } from "../repository/node-repository.ts";
 import { StateDir } from "../state/state-dir.ts";
@@ -80,14 +77,6 @@ function clusterApi(swarm: ClusterMembership): ClusterApi {
   const unary = Object.fromEntries(methods) as Omit<ClusterApi, "watch">;
   return {
     ...unary,
-    async createService(request) {
-      requirePortAddresses(managerOf(swarm).store.view(), request.spec);
-      return await unary.createService(request);
-    },
-    async updateService(request) {
-      requirePortAddresses(managerOf(swarm).store.view(), request.spec);
-      return await unary.updateService(request);
-    },
     watch: (signal) => managerOf(swarm).control.watch(signal),
   };
 }
@@ -197,10 +186,7 @@ function createLocalNode(deps: BackendDeps): Omit<LocalNode, "runDiskCommand"> {
     },
     prepareRelay: (request) => (stdin, signal) =>
       platformOf(swarm).exec({ ...request, stdin, signal }),
-    async checkLogPattern(pattern, scope) {
-      if (scope === "swarm") requireFeature(view(), "log-search", "--grep");
-      await host.runtime.containerLogs.searches.check(pattern);
-    },
+    checkLogPattern: (pattern) => host.runtime.containerLogs.searches.check(pattern),
     serviceLogs: (request, signal) => serviceLogs(swarm, request, signal),
   };
 }
@@ -211,8 +197,7 @@ async function* serviceLogs(
   signal: AbortSignal,
 ): AsyncGenerator<LogMessage, void, void> {
   const { stdout, stderr, follow, tail, sinceMs, untilMs, accessLogOf, stack, withKept } = request;
-  const manager = managerOf(swarm);
-  const stream = manager.logs.subscribe(
+  const stream = managerOf(swarm).logs.subscribe(
     {
       selector: {
         serviceIds: [...request.serviceIds],
@@ -235,8 +220,7 @@ async function* serviceLogs(
     },
     signal,
   );
-  for await (const { messages } of stream)
-    yield* messages.map((message) => withTaskName(message, manager.store.view()));
+  for await (const { messages } of stream) yield* messages;
 }
 
 function platformOf(swarm: ClusterMembership) {

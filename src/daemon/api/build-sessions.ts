@@ -2,8 +2,7 @@ import { Duplex, PassThrough } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { goArchitecture } from "../../base/architectures.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
-import { builderLabel, chooseBuildNode } from "../../model/build-nodes.ts";
-import { requireFeature } from "../../model/features/availability.ts";
+import { chooseBuildNode } from "../../model/build-nodes.ts";
 import type { Builder } from "../../model/images/build-request.ts";
 import { parsePlatformText } from "../../model/images/image-platform.ts";
 import { architectureOf } from "../../platform/manager/images/image-inventory.ts";
@@ -45,7 +44,6 @@ export function buildSessions(builder: Builder, deps: Deps): BuildSessions {
         const build = { request, isQuiet: queryFlag(query, "q") };
         return (socket) => serveBuildSession(build, socket, { builder, clock, signal });
       }
-      requireFeature(manager.store.view(), "build-nodes", `the label ${builderLabel}`);
       // `limitedTo` is the stack of a deploy-only user. `known` lists previously built images.
       const { user = "", limitedTo = "", deploy } = request;
       const known = [...(deploy?.known ?? [])];

@@ -5,7 +5,6 @@ import { heldPortNote } from "../../model/held-port-note.ts";
 import { isBound, portUseOf } from "../../model/networks/service-ports.ts";
 import type { Backend } from "../../rest/backend.ts";
 import { findHeldPorts } from "../../worker/agent/held-ports.ts";
-import { portCheckNetworkName } from "../older-versions/leader-checks.ts";
 
 /** Warns about host processes on any node that already listen on ports that a service is about to publish. */
 export async function portWarnings(
@@ -18,7 +17,7 @@ export async function portWarnings(
   if (ports.length === 0) return [];
   // This host is also examined directly, because the leader may be busy with another check.
   const [clusterScan, heldLocally] = await Promise.all([
-    cluster.checkNetwork({ ref: portCheckNetworkName, ports }).catch(() => undefined),
+    cluster.checkNetwork({ ports }).catch(() => undefined),
     findHeldPorts(ports),
   ]);
   if (clusterScan !== undefined && clusterScan.warnings.length > 0) return clusterScan.warnings;

@@ -10,7 +10,6 @@ import { stackOfSpec } from "../../model/releases.ts";
 import { ClusterImageInventory, canServe } from "../../platform/manager/images/image-inventory.ts";
 import type { ProjectArchives } from "../../rest/backend/project-files.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { requireProjectFiles } from "../older-versions/leader-checks.ts";
 
 /**
  * A new archive is unreferenced until its release is created, so it is protected from garbage collection for this long.
@@ -27,7 +26,6 @@ export function projectArchives(
   return {
     async find(stack, keys) {
       const view = viewOf();
-      requireProjectFiles(view, stack);
       // Each archive has a secret, which contains its encryption key and names its image.
       const isImageAvailable = (image: string) =>
         inventory.find(view.all("node"), image).some(({ node }) => canServe(node));

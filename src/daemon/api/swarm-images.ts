@@ -1,5 +1,5 @@
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError, isClusterError } from "../../base/errors.ts";
+import { ClusterError, } from "../../base/errors.ts";
 import { savedImagesOf } from "../../platform/manager/data/repository/image-snapshots.ts";
 import {
   ClusterImageInventory,
@@ -34,8 +34,8 @@ export function swarmImages(member: () => Member | undefined, clock: Clock): Swa
       try {
         const { neededBy } = await worker.platform.sharing.catalog.releaseImage({ image, isNamed });
         return neededBy === "" ? { kind: "free" } : { kind: "needed", service: neededBy };
-      } catch (error) {
-        return { kind: isClusterError(error, "UNIMPLEMENTED") ? "free" : "unknown" };
+      } catch {
+        return { kind: "unknown" };
       }
     },
   };

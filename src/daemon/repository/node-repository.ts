@@ -11,7 +11,6 @@ import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
 import type { Manager } from "../../manager/manager.ts";
 import { backupsAmong, seriesOf, type VolumeBackup } from "../../model/backups/backup-series.ts";
 import { lateRunsOf } from "../../model/backups/late-backups.ts";
-import { requireFeature } from "../../model/features/availability.ts";
 import type { VisibilityFilter } from "../../model/visibility.ts";
 import { repositoryAccess } from "../../platform/manager/data/repository/access.ts";
 import {
@@ -101,9 +100,7 @@ export class NodeRepository implements SwarmRepository {
   }
 
   async check(request: CheckOrder): Promise<void> {
-    const { store, control } = this.#deps.manager();
-    requireFeature(store.view(), "agreed-time", "the repository"); // This RPC is gated by that feature.
-    await control.requestRepositoryCheck(request);
+    await this.#deps.manager().control.requestRepositoryCheck(request);
   }
 
   async volumeBackups(

@@ -8,7 +8,6 @@ import type { Restic } from "../../base/restic/restic.ts";
 import { probePath } from "../../base/user-paths/probe-path.ts";
 import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
 import type { Manager } from "../../manager/manager.ts";
-import { requireFeature } from "../../model/features/availability.ts";
 import { ownerAccess } from "../../platform/manager/data/repository/access.ts";
 import { nodePassword } from "../../platform/manager/data/repository/passwords.ts";
 import { checkAccess, completeSpec } from "../../platform/manager/data/repository/spec.ts";
@@ -36,7 +35,6 @@ export async function setRepository(
 ): Promise<{ isNew: boolean; warnings: string[] }> {
   await catchUp(manager, clock);
   const view = manager.store.view();
-  requireFeature(view, "backups", "the repository");
   const { spec, secretIds } = completeSpec(view, requested);
   const access = ownerAccess(view, spec);
   checkAccess(access, "secret");

@@ -10,7 +10,6 @@ import { listSnapshots, type SnapshotLister } from "../../base/restic/snapshot-c
 import type { Node } from "../../gen/skep/Node.ts";
 import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
 import type { SavedImage } from "../../gen/skep/SavedImage.ts";
-import { isFeatureAvailable } from "../../model/features/availability.ts";
 import { archiveImageOf } from "../../model/project-files.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
 import { backgroundAccess } from "../../platform/manager/data/repository/access.ts";
@@ -223,10 +222,9 @@ export class ImageSaver {
     }
   }
 
-  /** If the image holds encrypted project files that may be saved decrypted, returns their key. */
+  /** If the image holds encrypted project files, returns their key, so that they are saved decrypted. */
   #filesKeyOf(id: string): Uint8Array | undefined {
     const view = this.#deps.store.view();
-    if (!isFeatureAvailable(view, "saved-file-changes")) return undefined;
     return [...view.all("secret")].find((secret) => archiveImageOf(secret) === id)?.spec?.data;
   }
 

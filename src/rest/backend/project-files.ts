@@ -7,10 +7,7 @@ import type {
 
 /** Encrypted archives of the large files and folders of compose projects. Each archive is stored as an image. */
 export interface ProjectArchives {
-  /**
-   * Returns, for each key, the ID of the stack's archive image if a node can serve it, or else "". Throws
-   * FAILED_PRECONDITION if some nodes are too old to support project files.
-   */
+  /** Returns, for each key, the ID of the stack's archive image if a node can serve it, or else "". */
   find(stack: string, keys: readonly Buffer[]): Promise<string[]>;
   /** Lists the stack's archives whose content differs from the given `archives`. */
   compare(

@@ -74,13 +74,10 @@ async function collectReports(
 }
 
 function rethrowWithAdvice(cause: unknown): never {
-  if (!isClusterError(cause, "UNIMPLEMENTED", "UNAVAILABLE", "NOT_LEADER", "DEADLINE_EXCEEDED"))
-    throw cause;
-  const reason =
-    cause.code === "UNIMPLEMENTED" ? "the leader runs an older version of Skep" : cause.message;
+  if (!isClusterError(cause, "UNAVAILABLE", "NOT_LEADER", "DEADLINE_EXCEEDED")) throw cause;
   throw new ClusterError(
     "FAILED_PRECONDITION",
-    `cannot reach the other nodes: ${reason}; use --local for this node alone`,
+    `cannot reach the other nodes: ${cause.message}; use --local for this node alone`,
     { cause },
   );
 }

@@ -1,5 +1,5 @@
 import { isClusterError } from "../../base/errors.ts";
-import { badRequest, clusterErrorToHttp, HttpError, notFound } from "../http/http-error.ts";
+import { badRequest, clusterErrorToHttp, notFound } from "../http/http-error.ts";
 import { queryFlag, queryInteger } from "../http/query.ts";
 import { ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
@@ -40,6 +40,5 @@ function historyHandler(kind: string): Route["handler"] {
 
 function rethrowAsHttpError(error: unknown): never {
   if (isClusterError(error, "NOT_FOUND")) throw notFound(error.message);
-  if (!isClusterError(error, "UNIMPLEMENTED")) throw clusterErrorToHttp(error);
-  throw new HttpError(501, "the leader runs a version of Skep without metrics; upgrade it");
+  throw clusterErrorToHttp(error);
 }

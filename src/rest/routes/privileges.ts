@@ -1,6 +1,5 @@
 import { privilegesDryRunPath, type WithheldKeysJson } from "../../api/wire/privileges.ts";
 import { defined } from "../../base/defined.ts";
-import { isClusterError } from "../../base/errors.ts";
 import { specName } from "../../model/object-name.ts";
 import { withheldKeys } from "../../model/withheld-keys.ts";
 import { readJson } from "../http/body.ts";
@@ -24,11 +23,7 @@ async function listWithheld(
   );
   const { nodes } = await backend.cluster.listNodes({ filters: noFilters });
   const { services } = await backend.cluster.listServices({ filters: noFilters });
-  const { volumes } = await backend.cluster.listVolumes({ ref: "" }).catch((error: unknown) => {
-    // A leader that is too old for this call does not support privileges either.
-    if (!isClusterError(error, "UNIMPLEMENTED")) throw error;
-    return { volumes: [] };
-  });
+  const { volumes } = await backend.cluster.listVolumes({ ref: "" });
   const byName = new Map(services.map(({ spec }) => [spec?.annotations?.name, spec]));
   const isAdmin = identity?.Rights.includes("admin") ?? true;
   const response: WithheldKeysJson = {

@@ -4,7 +4,7 @@ import { isClusterError } from "../../base/errors.ts";
 import type { ClockResetPlan } from "../../gen/skep/ClockResetPlan.ts";
 import type { WebhookResponse } from "../../gen/skep/WebhookResponse.ts";
 import { readJson } from "../http/body.ts";
-import { badRequest, clusterErrorToHttp, HttpError, notFound } from "../http/http-error.ts";
+import { badRequest, clusterErrorToHttp, notFound } from "../http/http-error.ts";
 import { empty, ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import {
@@ -99,7 +99,5 @@ function rethrowAsHttpError(error: unknown): never {
   if (isClusterError(error, "INVALID_ARGUMENT", "FAILED_PRECONDITION")) {
     throw badRequest(error.message);
   }
-  if (!isClusterError(error, "UNIMPLEMENTED")) throw clusterErrorToHttp(error);
-  const text = "the leader runs a version of Skep that is too old for this";
-  throw new HttpError(501, `${text}; upgrade it`);
+  throw clusterErrorToHttp(error);
 }

@@ -1,4 +1,3 @@
-import { requireFeatureOnNodes } from "../../model/features/availability.ts";
 import { checkCanExec, isWriteAction } from "../../model/task-exec.ts";
 import { checkImageReference } from "../../model/validate/image-reference.ts";
 import { readJson } from "../http/body.ts";
@@ -20,7 +19,6 @@ export const relayRoutes: readonly Route[] = [
   { method: "POST", pattern: "/tasks/{id}/debug", handler: debug, cluster: true },
   { method: "POST", pattern: "/tasks/{id}/forward", handler: forward, cluster: true },
   { method: "POST", pattern: "/swarm/volumes/{name}/files", handler: files, cluster: true },
-  // The copy is part of the path, because an older daemon would ignore a parameter and read the valid copy.
   {
     method: "POST",
     pattern: "/swarm/volumes/{name}/copies/{copy}/files",
@@ -36,11 +34,6 @@ async function debug(request: RestRequest, context: RestContext): Promise<Reply>
   checkImageReference("image", image);
   const task = await getTask(context, param(request, "id"));
   checkCanExec(task);
-  const { nodes } = await context.backend.cluster.listNodes({});
-  const taskNodeAndLeader = nodes.filter(
-    ({ id, managerStatus }) => id === task.nodeId || managerStatus?.leader,
-  );
-  requireFeatureOnNodes(taskNodeAndLeader, "debug", `task ${task.id}`);
   const debugContainer = { image, args, registryAuth: request.headers["x-registry-auth"] ?? "" };
   const start = context.backend.node.prepareRelay({
     ...command,
@@ -54,10 +47,8 @@ async function forward(request: RestRequest, context: RestContext): Promise<Repl
   const forwardPort = queryInteger(request.query, "port", 0);
   if (forwardPort < 1 || forwardPort > 65_535) throw badRequest("port must be from 1 to 65535");
   const task = await getTask(context, param(request, "id"));
-  checkCanExec(task);
   // The leader checks this too, but the client should get the error before it opens its local port.
-  const { node } = await context.backend.cluster.getNode({ ref: task.nodeId });
-  requireFeatureOnNodes(node ? [node] : [], "relays", `task ${task.id}`);
+  checkCanExec(task);
   const attachStdin = true;
   return addRun(
     context,

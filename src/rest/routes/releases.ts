@@ -103,11 +103,8 @@ async function readRelease(body: JsonObject, { backend, identity }: RestContext)
     services.push(readStep(item, spec));
     warnings.push(...ignoredFieldWarnings, ...addressLabelWarnings(spec));
   }
-  const lifetime = readLifetime(body);
-  // Feature probe: an older leader would silently drop the lifetime, but it fails this call.
-  if (lifetime.lifetimeMs) await volumeCall(backend.cluster.listExpiries({}));
   const content = {
-    ...lifetime,
+    ...readLifetime(body),
     services,
     networks: body.objects("Networks", readNetworkSpec),
     secrets: body.list("Secrets", readSecretSpec),

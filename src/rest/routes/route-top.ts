@@ -10,7 +10,7 @@ import type { RequestRow } from "../../gen/skep/RequestRow.ts";
 import type { RouteTop } from "../../gen/skep/RouteTop.ts";
 import { emptyRow, rankings, topRows } from "../../model/routes/request-rows.ts";
 import type { ClusterApi } from "../backend/cluster-api.ts";
-import { badRequest, HttpError, notFound } from "../http/http-error.ts";
+import { badRequest, notFound } from "../http/http-error.ts";
 import { queryInteger } from "../http/query.ts";
 import { ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest } from "../http/request.ts";
@@ -34,7 +34,7 @@ export async function routeTop(
     route: listedRouteName(route),
   }));
   const topRequest = { id: newId(random), routes, seconds };
-  const poll = () => backend.cluster.getRouteTop(topRequest).catch(explainOldLeader);
+  const poll = () => backend.cluster.getRouteTop(topRequest);
   const { top, warnings } = await pollUntilComplete(poll, clock, signal);
   return ok({
     Routes: listed.map((route) => ({
@@ -106,12 +106,4 @@ function countsJson(row: RequestRow): RequestCountsJson {
     MeanMs: row.timed > 0 ? Math.round(row.sumMs / row.timed) : null,
     MaxMs: row.timed > 0 ? row.maxMs : null,
   };
-}
-
-function explainOldLeader(error: unknown): never {
-  if (!isClusterError(error, "UNIMPLEMENTED")) throw error;
-  throw new HttpError(
-    501,
-    'the leader runs a version of Skep without "route top": run "skep node upgrade"',
-  );
 }

@@ -33,7 +33,7 @@ export async function serviceLogsReply(
   const { query, signal } = request;
   const streams = queryStreams(query);
   const pattern = query.get("grep");
-  if (pattern) await backend.node.checkLogPattern(pattern, "swarm");
+  if (pattern) await backend.node.checkLogPattern(pattern);
   // The header tells the client that the lines are filtered already.
   const headers = pattern ? { [searchedHeader]: "1" } : {};
   const { stack } = subject;

@@ -2,7 +2,7 @@ import { covers } from "../../api/syntax/users/rights.ts";
 import type { RevisionJson } from "../../api/wire/revision.ts";
 import { must } from "../../base/assert.ts";
 import { timeoutSignal } from "../../base/async/timeout-signal.ts";
-import { ClusterError, errorMessage, failedPrecondition } from "../../base/errors.ts";
+import { errorMessage, failedPrecondition } from "../../base/errors.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { shownImageOf } from "../../model/images/followed-tag.ts";
@@ -104,8 +104,5 @@ export async function restorableSpec(
 
 async function getWithRevisions({ backend }: RestContext, ref: string): Promise<Service> {
   const call = backend.cluster.getService({ ref, withRevisions: true });
-  const service = must((await clusterGet("service", ref, call)).service, `service ${ref}`);
-  if (service.revisionHistory) return service;
-  const text = "the leader's version of Skep keeps no revisions of services; upgrade all managers";
-  throw new ClusterError("UNIMPLEMENTED", text);
+  return must((await clusterGet("service", ref, call)).service, `service ${ref}`);
 }

@@ -14,7 +14,7 @@ async function logs(request: RestRequest, context: RestContext): Promise<Reply> 
   const filters = { ...noFilters, labels: [`${stackLabel}=${stack.name}`] };
   const { services } = await context.backend.cluster.listServices({ filters });
   const isWanted = (name = "") => stack.services.length === 0 || stack.services.includes(name);
-  // Older nodes select only by these IDs.
+  // The leader finds the nodes that have running tasks by these IDs.
   const serviceIds = services.flatMap(({ id, spec }) =>
     isWanted(spec?.annotations?.name) ? id : [],
   );

@@ -1,7 +1,7 @@
 import { isClusterError } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { CheckedHost } from "../../gen/skep/CheckedHost.ts";
-import { badRequest, HttpError, notFound } from "../http/http-error.ts";
+import { badRequest, notFound } from "../http/http-error.ts";
 import { queryFlag } from "../http/query.ts";
 import { ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
@@ -36,9 +36,5 @@ async function checkHosts(
 function rethrowAsHttpError(error: unknown): never {
   if (isClusterError(error, "NOT_FOUND")) throw notFound(error.message);
   if (isClusterError(error, "INVALID_ARGUMENT")) throw badRequest(error.message);
-  if (!isClusterError(error, "UNIMPLEMENTED")) throw error;
-  throw new HttpError(
-    501,
-    'the leader runs a version of Skep that cannot check the swarm: run "skep node upgrade"',
-  );
+  throw error;
 }

@@ -1,8 +1,5 @@
 import { retry } from "../../base/async/retry.ts";
 import { isClusterError } from "../../base/errors.ts";
-import { isManager, requireFeatureOnNodes } from "../../model/features/availability.ts";
-import { hasFeature } from "../../model/features/features.ts";
-import { logCollectorOf } from "../../model/log-collector.ts";
 import { withPreservedSettings } from "../../model/preserved-settings.ts";
 import type { Backend } from "../backend.ts";
 import { objectChanges } from "../history/journal/field-changes.ts";
@@ -135,8 +132,6 @@ async function update(request: RestRequest, { backend }: RestContext): Promise<R
   const version = queryVersion(request.query);
   const body = readClusterSpec(await readJson(request));
   const { cluster } = await backend.cluster.getCluster({});
-  const addsCollector = logCollectorOf(body) && !logCollectorOf(cluster?.spec);
-  const warnings = addsCollector ? await checkLogCollectorSupport(backend) : [];
   const updated = await backend.cluster.updateCluster({
     clusterId: cluster?.id ?? "",
     version: { index: version },
@@ -153,21 +148,7 @@ async function update(request: RestRequest, { backend }: RestContext): Promise<R
   request.onEffect?.({
     changes: [...objectChanges(specOf(cluster), specOf(updated.cluster)), ...rotated],
   });
-  return withWarnings(empty(200), warnings);
-}
-
-/**
- * Throws unless all managers support the log collector, which an older leader would not check. Returns warnings for
- * other nodes.
- */
-async function checkLogCollectorSupport({ cluster }: Backend): Promise<string[]> {
-  const { nodes } = await cluster.listNodes({});
-  requireFeatureOnNodes(nodes.filter(isManager), "log-collector", "the swarm's settings");
-  return nodes.flatMap(({ description }) =>
-    description && !hasFeature(description, "log-collector")
-      ? `node ${description.hostname} sends no logs to the collector until it is upgraded`
-      : [],
-  );
+  return empty(200);
 }
 
 async function unlockKey(_: RestRequest, { backend }: RestContext): Promise<Reply> {

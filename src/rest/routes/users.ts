@@ -5,7 +5,6 @@ import { splitHostPort } from "../../base/ip.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { User } from "../../gen/skep/User.ts";
 import type { Users } from "../../gen/skep/Users.ts";
-import { isManager, requireFeatureOnNodes } from "../../model/features/availability.ts";
 import { readJson } from "../http/body.ts";
 import { badRequest } from "../http/http-error.ts";
 import { empty, ok, type Reply, withWarnings } from "../http/reply.ts";
@@ -38,9 +37,6 @@ async function list(_: RestRequest, { backend }: RestContext): Promise<Reply> {
 
 async function createOrUpdate(request: RestRequest, { backend }: RestContext): Promise<Reply> {
   const [name, body] = [userNameParam(request), new JsonObject(await readJson(request))];
-  // Check the feature here for a clear message. An older leader would only report an unknown call.
-  const { nodes } = await backend.cluster.listNodes({ filters: noFilters });
-  requireFeatureOnNodes(nodes.filter(isManager), "users", `user ${name}`);
   const response = await backend.cluster
     .changeUser({
       ...guardOf(request),

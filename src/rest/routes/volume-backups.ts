@@ -86,7 +86,6 @@ async function backUp(request: RestRequest, { backend }: RestContext): Promise<R
   return ok({ ID: backupId } satisfies IdJson);
 }
 
-// The target is part of the path, because an older daemon would ignore a parameter and restore the source itself.
 async function restore(request: RestRequest, context: RestContext): Promise<Reply> {
   const { backup, message } = await buildRestoreRequest(
     request,
@@ -213,7 +212,7 @@ async function findRequestedBackupSet(
   const listBackups = (id: string) =>
     backend.node.repository.volumeBackups(id, request.signal, allowsPartialList(request, choice));
   const all = [...(await listBackups(ref))];
-  // Older backup sets may include volumes of other stacks. Skip those that the caller may not read.
+  // A stored backup set may include volumes of other stacks. Skip those that the caller may not read.
   const forbiddenIds = new Set<string>();
   for (const id of new Set(all.flatMap(({ companions }) => companions))) {
     try {

@@ -1,16 +1,11 @@
 import { isClusterError } from "../../base/errors.ts";
-import { clusterErrorToHttp, HttpError, localErrorToHttp } from "../http/http-error.ts";
+import { clusterErrorToHttp, localErrorToHttp } from "../http/http-error.ts";
 
 /** Awaits a cluster volume call. Docker has no such calls, so their errors omit the gRPC prefix. */
 export async function volumeCall<T>(call: Promise<T>): Promise<T> {
   try {
     return await call;
   } catch (error) {
-    if (isClusterError(error, "UNIMPLEMENTED")) {
-      const text =
-        "the leader runs a version of Skep that lacks this request; upgrade the managers";
-      throw new HttpError(501, text);
-    }
     throw isClusterError(error, "NOT_LEADER") ? clusterErrorToHttp(error) : localErrorToHttp(error);
   }
 }

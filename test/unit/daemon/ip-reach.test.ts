@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ipReach } from "../../../src/daemon/older-versions/ip-reach.ts";
+import { ipReach } from "../../../src/daemon/migrations/ip-reach.ts";
 
 describe("the reach of the option ip", () => {
   for (const [name, stored, isNewNode, hasIp, want] of [

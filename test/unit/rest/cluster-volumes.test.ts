@@ -1,10 +1,8 @@
 import assert from "node:assert/strict";
 import { stackLabel } from "../../../src/api/syntax/stack-label.ts";
 import type { ClusterVolumeJson } from "../../../src/api/wire/cluster-volume.ts";
-import { ClusterError } from "../../../src/base/errors.ts";
 import type { VolumeCopyInput } from "../../../src/gen/skep/VolumeCopy.ts";
 import { featureNames } from "../../../src/model/features/features.ts";
-import { volumeCall } from "../../../src/rest/routes/volume-call.ts";
 import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
 import { aNode } from "../../support/fakes/builders.ts";
 import { GuardedApi } from "./access/guarded-api.ts";
@@ -208,11 +206,6 @@ describe("the routes of the cluster's volumes", () => {
       assert.equal(answer.status, status);
     });
   }
-
-  it("say that an older leader must be upgraded", async () => {
-    const call = Promise.reject(new ClusterError("UNIMPLEMENTED", "ListVolumes"));
-    await assert.rejects(volumeCall(call), { status: 501, message: /upgrade the managers/ });
-  });
 
   it("let the node with an only copy be removed by force", async () => {
     await api.allowed("root", "DELETE /nodes/host2?force=1");

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { must } from "../../../base/assert.ts";
-import { ClusterError, isClusterError } from "../../../base/errors.ts";
+import { ClusterError, } from "../../../base/errors.ts";
 import type { NetworkAttachmentConfig } from "../../../gen/skep/NetworkAttachmentConfig.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
@@ -27,10 +27,7 @@ import { StackNames } from "./stack-names.ts";
 /** Loads the cluster's services and volumes, to determine which names belong to the deployer's stacks. */
 export async function readStackNames(cluster: ClusterApi, deployer: Deployer): Promise<StackNames> {
   const { services } = await cluster.listServices({ filters: noFilters });
-  const { volumes } = await cluster.listVolumes({ ref: "" }).catch((error: unknown) => {
-    if (!isClusterError(error, "UNIMPLEMENTED")) throw error;
-    return { volumes: [] }; // A leader without the feature "volumes" knows none.
-  });
+  const { volumes } = await cluster.listVolumes({ ref: "" });
   return new StackNames(
     deployer,
     services.flatMap(({ spec }) => spec ?? []),

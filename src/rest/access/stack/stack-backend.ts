@@ -35,7 +35,7 @@ export function stackBackend({ cluster, node, journal }: Backend, deployer: Depl
     version: () => node.version(),
     swarmState: () => node.swarmState(),
     portWarnings: async (ports) => (await node.portWarnings?.(ports)) ?? [],
-    checkLogPattern: (pattern, scope) => node.checkLogPattern(pattern, scope),
+    checkLogPattern: (pattern) => node.checkLogPattern(pattern),
     // Logs of a service or task are authorized when the route looks it up. A stack is checked by name, because its logs
     // may outlive all of its objects.
     serviceLogs(request, signal) {

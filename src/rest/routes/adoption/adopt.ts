@@ -1,6 +1,6 @@
 import type { AdoptionItemJson, AdoptionLineJson } from "../../../api/wire/adoption.ts";
 import { sleep } from "../../../base/clock.ts";
-import { ClusterError, errorMessage, isClusterError } from "../../../base/errors.ts";
+import { ClusterError, errorMessage } from "../../../base/errors.ts";
 import { newId } from "../../../base/ids.ts";
 import type { AdoptionOrderInput } from "../../../gen/skep/AdoptionOrder.ts";
 import type { AdoptionReport } from "../../../gen/skep/AdoptionReport.ts";
@@ -12,7 +12,6 @@ import type { RestContext, RestRequest, Route } from "../../http/request.ts";
 import { noFilters } from "../../translate/cluster/list-filters.ts";
 import { pollUntilComplete } from "../until-complete.ts";
 import { createObjects } from "./cluster-objects.ts";
-import { failIfDataLeftBehind } from "./older-versions/left-data.ts";
 import { type AdoptionPlan, adoptionItem, planAdoption } from "./plan-adoption.ts";
 
 /** Short, because the service is down during the final adoption run. */
@@ -75,8 +74,7 @@ async function* executePlan(
     .map(({ hostname, error }) => adoptionItem("node", hostname, "failed", error));
   for (const Item of [...reports.flatMap(itemsOf), ...failures]) yield { Item };
   for await (const Item of createObjects(context.backend.cluster, plan, reports)) yield { Item };
-  for (const Item of [...scans.flatMap(itemsOf), ...plan.items])
-    yield { Item: failIfDataLeftBehind(Item, plan.kind) };
+  for (const Item of [...scans.flatMap(itemsOf), ...plan.items]) yield { Item };
   await waitForVolumeReports(reports, context, signal);
   yield { Done: { Kind: plan.kind } };
 }
@@ -122,12 +120,7 @@ async function runRound(
   signal: AbortSignal,
 ): Promise<AdoptionReport[]> {
   const round = { id: newId(random), orders: commands };
-  const poll = () =>
-    backend.cluster.checkAdoption(round).catch((cause) => {
-      if (!isClusterError(cause, "UNIMPLEMENTED")) throw cause;
-      const message = "the leader's version of Skep cannot adopt: upgrade the managers first";
-      throw new ClusterError("FAILED_PRECONDITION", message, { cause });
-    });
+  const poll = () => backend.cluster.checkAdoption(round);
   const { reports } = await pollUntilComplete(poll, clock, signal);
   return reports.toSorted((a, b) => a.hostname.localeCompare(b.hostname, "en"));
 }

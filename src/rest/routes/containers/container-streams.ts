@@ -22,7 +22,7 @@ export async function logs(request: RestRequest, context: RestContext): Promise<
   const container = await findContainer(context, param(request, "id"));
   const streams = queryStreams(query);
   const pattern = query.get("grep");
-  if (pattern) await context.backend.node.checkLogPattern(pattern, "node");
+  if (pattern) await context.backend.node.checkLogPattern(pattern);
   const entries = context.backend.node.containers.logs(container.id, {
     ...(pattern && { pattern }),
     follow: queryFlag(query, "follow") && ["running", "paused"].includes(container.state),

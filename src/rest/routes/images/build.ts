@@ -1,17 +1,11 @@
 import { PassThrough } from "node:stream";
 import { buildSessionPath } from "../../../api/wire/build-session.ts";
-import { isClusterError } from "../../../base/errors.ts";
 import type { BuildRequest, DeployBuild } from "../../../model/images/build-request.ts";
 import { withRunningKeys } from "../../access/stack/build-keys.ts";
 import { buildToLines, errorLines } from "../../build-session/build-lines.ts";
 import { detachedBody } from "../../http/body.ts";
 import { filterList, labelsAllow, parseFilters } from "../../http/filters.ts";
-import {
-  badRequest,
-  clusterErrorToHttp,
-  HttpError,
-  notManagerError,
-} from "../../http/http-error.ts";
+import { badRequest, clusterCall, HttpError, notManagerError } from "../../http/http-error.ts";
 import { queryFlag, queryInteger } from "../../http/query.ts";
 import { ok, type Reply, stream } from "../../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../../http/request.ts";
@@ -106,11 +100,7 @@ async function readDeploy(
   if (!stack) return undefined;
   const refusal = notManagerError(node.swarmState());
   if (refusal !== undefined) throw refusal;
-  const { images: known } = await cluster.listBuiltImages({ stack }).catch((error: unknown) => {
-    // The leader is too old to support releases.
-    if (isClusterError(error, "UNIMPLEMENTED")) return { images: [] };
-    throw clusterErrorToHttp(error);
-  });
+  const { images: known } = await clusterCall(cluster.listBuiltImages({ stack }));
   const deploy = { stack, known, isDryRun, onResult() {} };
   // With `ofDeployers`, a dry run also accepts images that non-admin users have built, if they are running already.
   if (!isDryRun || !queryFlag(query, "ofDeployers")) return deploy;

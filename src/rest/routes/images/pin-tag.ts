@@ -72,7 +72,7 @@ export async function pinTag(
 }
 
 // Whether this client expects the tag to be resolved. Skep's CLI says so in a header, because it also forces an update
-// for `service restart`. Older versions of it send none of these headers.
+// for `service restart`.
 function shouldResolve(
   { headers }: RestRequest,
   { isPinned }: TagToResolve,

@@ -11,7 +11,7 @@ type Status = Pick<NetworkJson, "Status">;
 
 /**
  * The address counts of a network (API 1.52). Only the leader can count those of a swarm network, so they are omitted
- * on workers and under a leader of an earlier release.
+ * on workers.
  */
 export async function networkStatus(
   { backend, identity }: RestContext,

@@ -1,7 +1,7 @@
 import type { BlockerJson } from "../../../api/wire/service.ts";
 import type { Blocker } from "../../../gen/skep/Blocker.ts";
 
-/** The `Blocker` field. It is omitted if the leader is too old to report blockers, and null if there is none. */
+/** The `Blocker` field. It is null for a service that nothing blocks, and omitted for such a step of a release. */
 export function blockerField(blocker: Blocker | null | undefined): {
   Blocker?: BlockerJson | null;
 } {

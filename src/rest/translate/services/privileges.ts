@@ -42,7 +42,7 @@ export function readPrivileges(object: JsonObject | undefined): { privileges?: P
 }
 
 /**
- * Carries the security options over into an update from a client that is too old to know them. Warns if `docker stack
+ * Carries the security options over into an update from a client whose API version lacks them. Warns if `docker stack
  * deploy` removes privileges because it cannot read their keys from a compose file.
  */
 export function preservePrivileges(

@@ -4,8 +4,8 @@ import type { StoreView } from "../../store/store-view.ts";
 import type { MemberState } from "../state/member-file.ts";
 
 /**
- * Throws if the Raft log belongs to another cluster. Decryption normally catches that, but old versions did not encrypt
- * logs.
+ * Throws if the Raft log belongs to another cluster. Decryption normally catches that, but a stored log may be
+ * in plain text.
  */
 export function checkLogMatchesCluster(view: StoreView, { clusterId }: MemberState): void {
   const found = view.cluster()?.id ?? clusterId;

@@ -16,8 +16,8 @@ export interface OtherPortsDefault {
 }
 
 /**
- * Earlier versions ignored `--ip`, so an upgraded node with that option may be serving a site on all its addresses. It
- * keeps doing so until the operator opts in.
+ * A data root without the file `ip-reach` is of a release that ignored `--ip`, so a node with that option may be serving
+ * a site on all its addresses. It keeps doing so until the operator opts in.
  */
 export function ipReach(inputs: { stored: string; isNewNode: boolean; hasIp: boolean }): IpReach {
   return inputs.stored === "all" || inputs.isNewNode || !inputs.hasIp ? "all" : "bridge";
