@@ -3,7 +3,7 @@ import { invalidArgument } from "../base/errors.ts";
 import { familiarTag, parseReference } from "../image/reference.ts";
 import type { KeyedImage } from "../model/images/build-request.ts";
 import { imageKey } from "../model/images/image-key.ts";
-import { isLegacyBuildKey } from "../model/images/older-versions/build-key.ts";
+import { isSingleDigestKey } from "../model/images/single-digest-key.ts";
 import { type Base, BaseImages, platformOf } from "./bases/base-images.ts";
 import { configDocument, treeOfImage } from "./cache/tree.ts";
 import {
@@ -57,7 +57,7 @@ export async function buildImage(deps: BuildDeps): Promise<string> {
   reusable ??= ifIntact(findEqual(build, request));
   if (reusable === undefined && deploy?.isDryRun) {
     // A dry run builds nothing, so there is no image ID or architecture to report.
-    const hasFormerKey = isLegacyBuildKey(currentImageOf(request)?.key ?? "");
+    const hasFormerKey = isSingleDigestKey(currentImageOf(request)?.key ?? "");
     deploy.onResult({ key: build.key, architecture: "", hasFormerKey });
     return "";
   }
@@ -87,8 +87,8 @@ async function prepare(baseImages: BaseImages, deps: BuildDeps): Promise<Prepare
   // A user who may only deploy one stack is "limited".
   const isLimited = request.limitedTo !== undefined;
   checkSteps(plan, { isLimited, isRemapped: deps.runtime.remap !== undefined });
-  // A legacy build key may hash the whole context, so checking it needs the files that no step reads too.
-  const withRest = isLegacyBuildKey(currentImageOf(request)?.key ?? "");
+  // A single-digest key may hash the whole context, so checking it needs the files that no step reads too.
+  const withRest = isSingleDigestKey(currentImageOf(request)?.key ?? "");
   for (const [name, reads] of contextReads(plan.stages))
     await inputs.folder(name, plan.contextPaths.get(name), {
       sources: reads.flatMap(patternsOf),

@@ -72,7 +72,7 @@ export class NodeBuilder implements Builder {
     void builder.#interrupted.then(async (ids) => {
       for (const id of ids)
         await builder.#cleanUp(() => new Workspace(id, deps.config, deps.host.runtime).remove());
-      await builder.#cleanUp(() => builder.#cache.removeLegacyCache());
+      await builder.#cleanUp(() => builder.#cache.removeUnknownFolders());
     });
     return builder;
   }

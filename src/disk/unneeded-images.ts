@@ -1,4 +1,4 @@
-import { ClusterError, errorMessage, } from "../base/errors.ts";
+import { ClusterError, errorMessage } from "../base/errors.ts";
 import type { FindNeededImagesResponse } from "../gen/skep/FindNeededImagesResponse.ts";
 import type { StoredImage } from "../image/image-index.ts";
 import type { ImageStore } from "../image/image-store.ts";

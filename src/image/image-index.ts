@@ -11,7 +11,7 @@ export interface StoredLayer {
   readonly blob: string;
   readonly size: number;
   readonly mediaType: string;
-  /** The total size of the layer's files. Indexes of earlier versions do not have it. */
+  /** The total size of the layer's files. If it was not recorded, `size` stands in for it. */
   readonly fileBytes?: number;
   /** The gzipped form of the blob at the last push, so that the next push can check whether the registry has it. */
   readonly gzipped?: { readonly digest: string; readonly size: number };
@@ -30,7 +30,7 @@ export interface TagOrigin {
   readonly isForTask?: boolean;
   /** Whether a stack deploy created the tag, which is then only needed while the deploy's release exists. */
   readonly isForRelease?: boolean;
-  /** The stack of that deploy. Older records lack it. */
+  /** The stack of that deploy, if it was recorded. */
   readonly stack?: string;
 }
 
@@ -52,13 +52,13 @@ export interface StoredImage {
   readonly list?: StoredList;
   readonly layers: readonly StoredLayer[];
   readonly tags: readonly string[];
-  /** Indexes of earlier versions do not have it. */
+  /** Set for each tag when the image is added to the index. */
   readonly tagOrigins?: Readonly<Record<string, TagOrigin>>;
   /** Repository digests, such as "busybox@sha256:…". */
   readonly digests: readonly string[];
   /**
    * Whether the image may be garbage-collected when unused, because it was only fetched for tasks or has lost its tag.
-   * Absent in older indexes, so read it through `isSpare()`.
+   * A user's tag overrides it, so read it through `isSpare()`.
    */
   readonly isSpare?: boolean;
   /** When a spare image was last seen in use. Absent until the first check. */

@@ -5,6 +5,7 @@ import type { ContentStore } from "./content-store.ts";
 import { describeImage, type Image } from "./image.ts";
 import { readIndex, type StoredImage, writeIndex } from "./image-index.ts";
 import type { LayerStore } from "./layer-store.ts";
+import { convertImage } from "./migrations/convert-image.ts";
 import { withLostTags } from "./spare-images.ts";
 
 export interface ImageListDeps {
@@ -49,7 +50,7 @@ export class ImageList {
   async read(): Promise<{ dropped: StoredImage[] }> {
     const intact: StoredImage[] = [];
     const images = new Map<string, Image>();
-    const listed = await readIndex(this.#path);
+    const listed = (await readIndex(this.#path)).map(convertImage);
     for (const stored of listed) {
       try {
         for (const layer of stored.layers) await this.#deps.layers.restore(layer);

@@ -3,12 +3,10 @@ import { originOf } from "./peers/tag-origin.ts";
 
 /**
  * Whether an image is "spare", meaning that the node may garbage-collect it once unused. That covers images fetched for
- * tasks and images that have lost their tag. An older record without the flag is spare only if its tags were all copied
- * from other nodes.
+ * tasks and images that have lost their tag.
  */
 export function isSpare(image: StoredImage): boolean {
-  // Without the flag: an image that has tags but no user tag got all of them automatically.
-  return !hasUserTag(image) && (image.isSpare ?? image.tags.length > 0);
+  return image.isSpare === true && !hasUserTag(image);
 }
 
 /** Marks as spare the images that lost a tag in this index change and have no user-assigned tag left. */
@@ -54,7 +52,7 @@ export function leftOverTags(
 }
 
 /** Whether a user created ("made") or pulled one of the tags, rather than a deploy or a task. */
-function hasUserTag(image: StoredImage): boolean {
+export function hasUserTag(image: StoredImage): boolean {
   return image.tags.some((tag) => {
     const { kind, isForTask, isForRelease } = originOf(image, tag);
     return (kind === "made" && isForRelease !== true) || (kind === "pulled" && isForTask !== true);

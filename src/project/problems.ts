@@ -27,14 +27,14 @@ export interface DroppedEntry extends Problem {
   };
 }
 
-/** A variable in an env file that older Skep clients parse differently from Docker Compose. */
+/** A variable in an env file that `skep stack deploy` parses differently from Docker Compose. */
 export interface ParserDifference {
   readonly location: SourceLocation;
   readonly name: string;
   /** The value as Compose parses it. Undefined if Compose leaves the variable unset. */
   readonly value: string | undefined;
-  /** The value as older clients parse it. Undefined if they leave the variable unset. */
-  readonly legacyValue: string | undefined;
+  /** The value as `skep stack deploy` parses it. Undefined if that leaves the variable unset. */
+  readonly stackValue: string | undefined;
   /** Explains why Compose's value may not be what the author intended, and how to fix the file. */
   readonly caveat: string | undefined;
   /** The service that gets the variable from its `env_file`. */
@@ -59,16 +59,16 @@ export class Problems {
    */
   readonly isComposeMode: boolean;
 
-  /** The env files to read with the legacy parser, `load/older-versions/dotenv.ts`. */
-  readonly #legacyFiles: readonly string[];
+  /** The files to read by the rules of `skep stack deploy`, even in Compose mode. */
+  readonly #stackSyntaxFiles: readonly string[];
 
-  constructor(isComposeMode = false, legacyFiles: readonly string[] = []) {
-    this.#legacyFiles = legacyFiles;
+  constructor(isComposeMode = false, stackSyntaxFiles: readonly string[] = []) {
+    this.#stackSyntaxFiles = stackSyntaxFiles;
     this.isComposeMode = isComposeMode;
   }
 
   usesComposeParser(file: string): boolean {
-    return this.isComposeMode && !this.#legacyFiles.includes(file);
+    return this.isComposeMode && !this.#stackSyntaxFiles.includes(file);
   }
 
   error(location: SourceLocation, message: string, kind?: Problem["kind"]): void {

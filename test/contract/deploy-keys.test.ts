@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { chmodSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { legacyBuildKeyOf } from "../../src/builder/deploys/older-versions/legacy-key.ts";
+import { singleDigestKeyOf } from "../../src/builder/deploys/migrations/single-digest-key.ts";
 import { planBuild } from "../../src/builder/dockerfile/plan-build.ts";
 import { parsePlatformText } from "../../src/model/images/image-platform.ts";
 import { ContextBench } from "../support/builds/context-bench.ts";
@@ -46,7 +46,7 @@ describe("the key of a deploy's build", () => {
           };
         },
       });
-      key = await legacyBuildKeyOf(request, plan, inputs);
+      key = await singleDigestKeyOf(request, plan, inputs);
     };
     const call = {
       dockerfile: Buffer.from(dockerfile),
@@ -58,7 +58,7 @@ describe("the key of a deploy's build", () => {
   }
 
   for (const { name, dockerfile, query, key } of recorded.cases) {
-    (process.arch === "x64" ? it : it.skip)(`is that of earlier versions for ${name}`, async () => {
+    (process.arch === "x64" ? it : it.skip)(`is the stored single digest for ${name}`, async () => {
       assert.equal(await keyOf(dockerfile, query), key);
     });
   }

@@ -49,8 +49,8 @@ export class BuildCache {
     });
   }
 
-  /** Removes the storage in which versions up to 0.3 kept their cache. */
-  async removeLegacyCache(): Promise<void> {
+  /** Removes all that is stored beside the cache mounts, such as a cache in another layout. */
+  async removeUnknownFolders(): Promise<void> {
     for (const name of await readdir(this.#folder).catch(() => []))
       if (name !== "mounts") await removeFolder(join(this.#folder, name));
   }

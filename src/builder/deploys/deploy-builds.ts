@@ -6,14 +6,14 @@ import { withReleaseTag } from "../../image/spare-images.ts";
 import type { BuildRequest, DeployBuild, KeyedImage } from "../../model/images/build-request.ts";
 import { imageKey } from "../../model/images/image-key.ts";
 import { platformText } from "../../model/images/image-platform.ts";
-import { isLegacyBuildKey } from "../../model/images/older-versions/build-key.ts";
+import { isSingleDigestKey } from "../../model/images/single-digest-key.ts";
 import { type Base, type FindInSwarm, platformOf } from "../bases/base-images.ts";
 import type { BuildInputs } from "../context/build-inputs.ts";
 import type { BuildPlan } from "../dockerfile/plan.ts";
 import { contextReads, hasRemoteSource } from "../dockerfile/reads.ts";
 import { digestRead, type FileOperations } from "../files/file-operations.ts";
 import { buildKeyOf, compareBase, isSameIgnoringPulledBases } from "./build-key.ts";
-import { basesOfLegacyKey } from "./older-versions/legacy-key.ts";
+import { basesOfSingleDigestKey } from "./migrations/single-digest-key.ts";
 
 type DeployImages = Pick<ImageStore, "storedImages" | "find" | "tag" | "update" | "maintenance">;
 
@@ -84,8 +84,8 @@ export async function findUnchanged(
   const { request } = deps;
   const current = currentImageOf(request);
   if (current === undefined || key === "" || request.noCache) return undefined;
-  if (isLegacyBuildKey(current.key)) {
-    const builtOn = await basesOfLegacyKey(current, build, deps);
+  if (isSingleDigestKey(current.key)) {
+    const builtOn = await basesOfSingleDigestKey(current, build, deps);
     return builtOn && { ...current, key: await deployKeyOf(build.plan, builtOn, deps) };
   }
   const ignorableBases = request.pull ? [] : bases;
@@ -163,7 +163,7 @@ export async function markReleaseTags(
   // Protect a new image from garbage collection until the deploy's release refers to it.
   if (!earlier.some(({ digest }) => digest === built.id)) images.maintenance.fresh.add(built);
   const builtTags = built.tags.map((tag) => ({ tag, digest: built.id }));
-  // Include earlier images, because older versions did not mark a stack's latest ones.
+  // Include earlier images, whose stored tags may lack the mark.
   for (const { tag, digest } of [...builtTags, ...earlier]) {
     const local = images.storedImages().find((image) => image.id === digest);
     if (!local?.tags.includes(tag)) continue;

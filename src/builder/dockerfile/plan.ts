@@ -10,7 +10,7 @@ export interface BuildPlan {
    * relative, and may have wildcards; ["."] means everything. Unused contexts are omitted.
    */
   readonly contextPaths: ReadonlyMap<string, readonly string[]>;
-  /** The inputs of `deploys/older-versions/legacy-key.ts`. Those keys are persisted, so this must not change. */
+  /** The inputs of `deploys/migrations/single-digest-key.ts`. Those keys are persisted, so this must not change. */
   readonly keyInputs: {
     /** The id of an image for each instruction that names it, in the order of the file. */
     readonly imageIds: readonly string[];

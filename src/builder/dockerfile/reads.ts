@@ -64,7 +64,7 @@ export function contextPaths(stages: readonly Stage[]): Map<string, string[]> {
   );
 }
 
-/** The main context paths that a step reads, with COPY and ADD sources unexpanded. Used for legacy build keys. */
+/** The main context paths that a step reads, with COPY and ADD sources unexpanded. Used for single-digest keys. */
 export function writtenPaths({ operands }: Instruction, action: Action): string[] {
   const read = readsOf(action).filter(({ from }) => from.kind === "context" && from.name === "");
   if (action.kind !== "copy" || read.length === 0) return pathsOf(read);

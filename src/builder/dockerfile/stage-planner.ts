@@ -34,7 +34,7 @@ export interface PlannedStage {
   /** Stage references in it still use the stages' numbers in the file. */
   readonly stage: Stage;
   readonly state: StageState;
-  /** The images and context paths that the stage reads, for legacy build keys. */
+  /** The images and context paths that the stage reads, for single-digest keys. */
   readonly keyInputs: { readonly imageIds: string[]; readonly paths: string[] };
 }
 

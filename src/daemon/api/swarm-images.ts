@@ -1,5 +1,5 @@
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError, } from "../../base/errors.ts";
+import { ClusterError } from "../../base/errors.ts";
 import { savedImagesOf } from "../../platform/manager/data/repository/image-snapshots.ts";
 import {
   ClusterImageInventory,

@@ -39,7 +39,7 @@ export class Outlines {
     await makeFolderDurably(folder, 0o700);
     for (const name of await readdir(folder)) {
       const digest = `sha256:${name}`;
-      // An earlier version may have removed the layer.
+      // An outline is useless without its layer.
       if (await isMissing(layerPath(this.#root, digest))) await this.remove(digest);
       else this.#sizes.set(digest, await readArchiveSize(this.path(digest)));
     }

@@ -1,9 +1,8 @@
 import type { StoredImage, TagOrigin } from "../image-index.ts";
 
-/** How an image got a tag. For older index entries without this record, it is inferred from the image's digests. */
+/** How an image got a tag. A tag that it has lost in the meantime counts as made here. */
 export function originOf(image: StoredImage, tag: string): TagOrigin {
-  const kind = repositoryDigest(image, tag) === "" ? "made" : "pulled";
-  return image.tagOrigins?.[tag] ?? { kind, atMs: 0 };
+  return image.tagOrigins?.[tag] ?? { kind: "made", atMs: 0 };
 }
 
 /** Sets the origin of `tags`, and drops the origins of removed tags. */

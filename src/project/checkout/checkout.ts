@@ -20,7 +20,7 @@ export interface Checkout {
   isDropped(path: string): boolean;
 }
 
-/** The name of the checkout that deployed a release (one numbered deploy). Older clients record only the folder. */
+/** The name of the checkout that deployed a release (one numbered deploy). A release may have only the folder. */
 export function senderOfRelease(place: ProjectPlaceJson | undefined): string {
   return place?.Checkout?.Name ?? place?.Folder ?? "another client";
 }

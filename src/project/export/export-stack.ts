@@ -38,7 +38,7 @@ export function exportStack(
     return key;
   };
   const networkNames = new Map(state.networks.map(({ Id, Name }) => [Id, Name]));
-  // Look names up by id: older versions accepted references whose name did not match their id.
+  // Look names up by id: the name in a stored reference may not match its id.
   const files = [...(state.secrets ?? []), ...(state.configs ?? [])];
   const fileNames = new Map(files.map(({ ID, Spec }) => [ID, Spec.Name]));
   const services = state.services.map(({ Spec }) => {

@@ -3,9 +3,9 @@ import { Problems } from "../problems.ts";
 import { type Decode, decoder } from "./decode.ts";
 
 /**
- * Wraps a decoder so that an invalid value is ignored with a warning. Use it for keys that earlier versions ignored,
- * because existing files must still deploy, and for `x-` keys, which users may use for their own purposes. An invalid
- * value that `mayProtect` something is a `DroppedEntry` instead, which a deploy refuses.
+ * Wraps a decoder so that an invalid value is ignored with a warning. Use it for keys that the files of running stacks
+ * may have with any value, and for `x-` keys, which users may use for their own purposes. An invalid value that
+ * `mayProtect` something is a `DroppedEntry` instead, which a deploy refuses.
  */
 export function lenient<T>(decode: Decode<T>, mayProtect?: (invalid: Tree) => boolean): Decode<T> {
   return decoder(decode.shape, (tree, path, problems) => {

@@ -117,7 +117,7 @@ function homeLabel(
     const home = label.slice(0, label.length - tail.length);
     if (!label.endsWith(tail) || !isAbsolute(home)) return false;
     const isUsualHome = /^\/(root|(home|Users)\/[^/]+)$/.test(home);
-    // Older clients record no `Checkout`. Any folder that contained their project may have been their home.
+    // If a release has no `Checkout`, any folder that contained its project may have been the deployer's home.
     const containedProject = last !== undefined && !last.Checkout && isWithin(last.Folder, home);
     return isUsualHome || containedProject;
   });

@@ -1,6 +1,6 @@
 import type { ParserDifference, Problems } from "../problems.ts";
 import { type Assignment, type Dotenv, parseDotenv } from "./dotenv.ts";
-import { parseOlderDotenv } from "./older-versions/dotenv.ts";
+import { parseStackDotenv } from "./stack-dotenv.ts";
 import type { Variables } from "./substitute.ts";
 
 /** One of a list of env files. Later files override earlier ones. */
@@ -41,17 +41,17 @@ export function envVariables(
       const known: Variables = (name) => environment(name) ?? earlier(name);
       return parse(text, known, isFallback ? known : overrides, { unsetIsEmpty: true });
     };
-  const [values, legacy] = parseBothWays(
+  const [values, stackValues] = parseBothWays(
     layers,
     parseWith(parseDotenv),
-    parseWith(parseOlderDotenv),
+    parseWith(parseStackDotenv),
     problems,
   );
   return (name) => {
     const fromEnvironment = environment(name);
     if (fromEnvironment !== undefined) return fromEnvironment;
     // Recorded on lookup, so that only variables in use are reported.
-    problems.parserDifferences.push(...parserDifferenceOf(name, values, legacy));
+    problems.parserDifferences.push(...parserDifferenceOf(name, values, stackValues));
     return values.get(name)?.value;
   };
 }
@@ -69,16 +69,16 @@ export function layeredValues(
     unsetIsEmpty: true,
     warnsIfShadowed: (name: string) => service?.stored(name) === undefined,
   };
-  const [values, legacy] = parseBothWays(
+  const [values, stackValues] = parseBothWays(
     layers,
     ({ text }, earlier) => parseDotenv(text, service ? earlier : project, overrides, options),
-    ({ text }) => parseOlderDotenv(text, project, service?.stored),
+    ({ text }) => parseStackDotenv(text, project, service?.stored),
     problems,
     // What a name without a value gets. `service` is undefined for a label file.
     service ? project : () => "",
   );
-  for (const name of new Set([...values.keys(), ...legacy.keys()]))
-    for (const difference of parserDifferenceOf(name, values, legacy)) {
+  for (const name of new Set([...values.keys(), ...stackValues.keys()]))
+    for (const difference of parserDifferenceOf(name, values, stackValues)) {
       const isOverridden = (service?.stored(name) ?? service?.environment(name)) !== undefined;
       if (!isOverridden) problems.parserDifferences.push({ ...difference, service: service?.name });
     }
@@ -86,20 +86,20 @@ export function layeredValues(
 }
 
 /**
- * Returns the effective values and, for comparison, the values according to the legacy parser. `skep stack deploy` and
- * older clients use the legacy parser; `skep deploy` (Compose mode) uses Compose's.
+ * Returns the effective values and, for comparison, those of the parser of `skep stack deploy`. `skep deploy` (Compose
+ * mode) uses Compose's parser.
  */
 function parseBothWays(
   layers: readonly EnvLayer[],
   asCompose: Parse,
-  asLegacy: Parse,
+  asStack: Parse,
   problems: Problems,
   inherited?: Variables,
 ): [Values, Values] {
   const parse: Parse = (layer, earlier) =>
-    (problems.usesComposeParser(layer.file) ? asCompose : asLegacy)(layer, earlier);
+    (problems.usesComposeParser(layer.file) ? asCompose : asStack)(layer, earlier);
   const values = mergeLayers(layers, parse, inherited, problems);
-  return [values, problems.isComposeMode ? mergeLayers(layers, asLegacy, inherited) : values];
+  return [values, problems.isComposeMode ? mergeLayers(layers, asStack, inherited) : values];
 }
 
 function mergeLayers(
@@ -126,14 +126,14 @@ function mergeLayers(
   return values;
 }
 
-function parserDifferenceOf(name: string, values: Values, legacy: Values): ParserDifference[] {
-  const [now, before] = [values.get(name), legacy.get(name)];
+function parserDifferenceOf(name: string, values: Values, stackValues: Values): ParserDifference[] {
+  const [now, before] = [values.get(name), stackValues.get(name)];
   const assignment = now ?? before;
   if (assignment === undefined || now?.value === before?.value) return [];
   const location = { file: assignment.file, line: assignment.line, column: 1 };
-  // For the line `A:B=1`, the legacy parser sets `A:B` while Compose sets `A`.
+  // For the line `A:B=1`, `skep stack deploy` sets `A:B` while Compose sets `A`.
   const caveat = (now ?? values.get(name.replace(/:.*/, "")))?.caveat;
-  return [{ location, name, value: now?.value, legacyValue: before?.value, caveat }];
+  return [{ location, name, value: now?.value, stackValue: before?.value, caveat }];
 }
 
 function rawLines(text: string): Assignment[] {

@@ -14,7 +14,7 @@ const sectionsWithUserKeys =
  * Substitutes variables in values, but not in keys or in other tools' `x-` extensions. Warns about unset variables.
  * `hasUserKeys` is true if `tree` is one of the `sectionsWithUserKeys`.
  *
- * `skep deploy` follows Docker Compose (Compose mode). `skep stack deploy` follows `docker stack` (the legacy rules).
+ * `skep deploy` follows Docker Compose (Compose mode). `skep stack deploy` follows `docker stack`.
  */
 export function interpolate(
   tree: MapTree,
@@ -87,7 +87,7 @@ function warnOfUnset(location: SourceLocation, problems: Problems) {
   };
 }
 
-// Uses the legacy rules if Compose's do not apply to the file, or if Compose rejects the text.
+// Uses the rules of `skep stack deploy` if Compose's do not apply to the file, or if Compose rejects the text.
 function expandText(
   text: string,
   location: SourceLocation,
@@ -98,13 +98,13 @@ function expandText(
   if (problems.usesComposeParser(location.file)) {
     // Each value is undefined if its rules reject the text.
     const value = expand(text, variables, onUnset);
-    const legacyValue = expandLegacy(text, variables);
+    const stackValue = expandAsStack(text, variables);
     if (value !== undefined) {
-      if (legacyValue !== undefined && legacyValue !== value)
-        problems.parserDifferences.push(describeDifference(text, location, value, legacyValue));
+      if (stackValue !== undefined && stackValue !== value)
+        problems.parserDifferences.push(describeDifference(text, location, value, stackValue));
       return value;
     }
-    if (legacyValue !== undefined)
+    if (stackValue !== undefined)
       problems.warn(location, "Compose refuses a default in this text; move it into .env");
   }
   return substitute(text, variables, onUnset, problems.isComposeMode);
@@ -114,19 +114,19 @@ function describeDifference(
   text: string,
   location: SourceLocation,
   value: string,
-  legacyValue: string,
+  stackValue: string,
 ): ParserDifference {
   // The two sets of rules differ only in defaults, so name the variables that have an operator such as `:-`.
   const names = new Set(text.match(/(?<=\$\{)\w+(?=:?[-?+])/g));
   const name = `the text with ${[...names].join(", ")}`;
-  const losesDollarSign = legacyValue.split("$").length > value.split("$").length;
+  const losesDollarSign = stackValue.split("$").length > value.split("$").length;
   const caveat = losesDollarSign
-    ? `a $ in a default is no longer kept; write $$ for each dollar sign, and \${NAME} for a variable`
+    ? `a $ in a default is not kept; write $$ for each dollar sign, and \${NAME} for a variable`
     : undefined;
-  return { location, name, value, legacyValue, caveat };
+  return { location, name, value, stackValue, caveat };
 }
 
-function expandLegacy(text: string, variables: Variables): string | undefined {
+function expandAsStack(text: string, variables: Variables): string | undefined {
   try {
     return substitute(text, variables, undefined, true);
   } catch (error) {

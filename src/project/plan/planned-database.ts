@@ -17,7 +17,7 @@ export type DeployedService = Pick<ServiceJson, "Spec" | "Database">;
 
 /**
  * The classification that the leader will record for a spec. That of the deployed service `present` stays while its
- * inputs do. Older daemons and dockerd report none.
+ * inputs do. dockerd reports none.
  */
 export function plannedDatabaseOf(spec: ServiceSpecJson, present?: DeployedService): DatabaseJson {
   const traits = traitsOf(spec);

@@ -75,15 +75,13 @@ export function referencedObjects(services: MapTree, section: string): Set<strin
 }
 
 function inactiveOf(services: MapTree, context: UpContext) {
-  const { profiles, named, oldManagers } = context;
+  const { profiles, named } = context;
   // The services named on the command line are active, with everything that they need directly or indirectly.
   const required = new Set(named);
   for (const name of required)
     for (const other of neededBy(child(services, name))) required.add(other);
   const inactive = new Map<string, readonly string[]>();
   for (const [name, { value }] of services.entries) {
-    // Old managers remove the services that a deploy omits, so deployed services must stay active.
-    if (oldManagers.length > 0 && deployedSpecOf(context, name) !== undefined) continue;
     const profilesTree = child(value, "profiles");
     if (profilesTree === undefined || isNull(profilesTree)) continue;
     // A service with an invalid `profiles` value stays active, so that the decoder reports it later.

@@ -20,7 +20,7 @@ import type { StackFile, StackModel } from "../schema/stack-model.ts";
 import { seccompFileOf, seccompOption } from "../values/security-options.ts";
 import type { ClientInputs } from "./container.ts";
 import { noContext, type UpContext } from "./draft.ts";
-import { reportParserDifferences, warnOfLegacyValues } from "./older-versions/changed-values.ts";
+import { reportParserDifferences, warnOfKeptValues } from "./parser-differences.ts";
 import { decodeUpProject, finishUpModel } from "./up-project.ts";
 
 /** Access to files. */
@@ -52,17 +52,17 @@ export function readStack(
   purpose: Purpose = "deploy",
   context: UpContext = noContext,
 ): { readonly model: StackModel; readonly problems: Problems; readonly variables: Variables } {
-  const read = (legacyFiles: readonly string[]) => {
-    const problems = new Problems(purpose === "up", legacyFiles);
+  const read = (stackSyntaxFiles: readonly string[]) => {
+    const problems = new Problems(purpose === "up", stackSyntaxFiles);
     return readOnce(sources, folder, environment, files, purpose, context, problems);
   };
   const first = read([]);
-  // `harmful` lists the variables that Compose's rules give a suspect value, unlike the legacy rules of older clients.
+  // `harmful` lists the variables that Compose's rules give a suspect value, unlike those of `skep stack deploy`.
   if (first.harmful.length === 0 || context.deployedSpecs.length === 0) return first;
   // Compose's parsing rules would change values that the running stack uses, such as a database password. Re-read the
-  // affected files with the legacy rules, so that the stack still deploys with its current values.
+  // affected files with the other rules, so that the stack still deploys with its current values.
   const second = read(first.harmful.map(({ location }) => location.file));
-  warnOfLegacyValues(first.harmful, second.problems);
+  warnOfKeptValues(first.harmful, second.problems);
   return second;
 }
 

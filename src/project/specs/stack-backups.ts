@@ -27,8 +27,8 @@ export function withBackupLabels(
 
 /**
  * The service label that applies `x-skep-backup` to managed volumes, which Skep persists although the file does not
- * name them. The label is omitted if the stack's named volumes already carry exactly these settings, so that the specs
- * stay identical to those from older clients.
+ * name them. The label is omitted if the stack's named volumes already carry exactly these settings, since adding it
+ * would change the specs of deployed stacks.
  */
 export function managedVolumeBackupLabels({
   isComposeMode,

@@ -219,7 +219,7 @@ function importEdit(
   { Path, Values }: ImportedFileJson,
   isLineChanged: boolean,
 ): NameEdit {
-  // Older clients stored imports as single values, which reach every service with an env file if the project does not
+  // An import may be stored as single values, which reach every service with an env file if the project does not
   // mention the variable. Keep it a single value, so that those services do not lose it.
   if (value !== undefined && mark !== "set" && files.size === 0 && Path !== "")
     return { value: Values[name] };

@@ -6,7 +6,7 @@ import type { Variables } from "../load/substitute.ts";
 import { Problems } from "../problems.ts";
 import type { UpContext } from "../semantics/draft.ts";
 import { isDotenvFile, isEnvFile } from "./env-texts.ts";
-import { inferFiles, withInferredValues } from "./older-versions/infer-files.ts";
+import { inferFiles, withInferredValues } from "./migrations/infer-files.ts";
 import { type LoadedProject, type ProjectSource, publicNames, readInputs } from "./read-inputs.ts";
 import { restoredDotenvs } from "./record-dotenvs.ts";
 import { envFilesToRecord } from "./record-env-files.ts";
@@ -63,9 +63,9 @@ export function readCheckout(
       // Parse as Compose does. Errors are reported later, when the project is read.
       new Problems(true),
     );
-  // An old release has recorded only its interpolated compose text, from which the env files must be inferred.
-  const isOldRelease = Boolean(cluster.Compose);
-  const { files: previousFiles, unknown } = isOldRelease
+  // A release without inputs has only its interpolated compose text, from which the env files must be inferred.
+  const lacksInputs = Boolean(cluster.Compose);
+  const { files: previousFiles, unknown } = lacksInputs
     ? inferFiles(checkout, checkout.lacksDotenv, cluster, contextOf(settingOf(checkout.envFiles)))
     : { files: cluster.Inputs?.Files.filter(isEnvFile) ?? [], unknown: [] };
   const findPrevious = fileFinder(
@@ -123,7 +123,7 @@ export function readCheckout(
     inputs,
     localFiles,
     retainedFiles,
-    inferredFiles: isOldRelease ? withInferredValues(checkout, files, cluster, context) : undefined,
+    inferredFiles: lacksInputs ? withInferredValues(checkout, files, cluster, context) : undefined,
     unknown,
   };
 }

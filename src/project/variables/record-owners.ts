@@ -56,7 +56,7 @@ export function withLineOwners(
     if (copy.isTracked) return [name, gitOwner];
     return [name, before === "" || before === gitOwner ? checkout.owner : before];
   });
-  // Older clients and leaders know only `Owner`, as the checkout that last changed the file.
+  // `Owner` is the checkout that last changed the file. `LineOwners` lists only the lines of others.
   const all = owners.map(([, owner]) => owner);
   const Owner =
     [checkout.owner, previous?.Owner ?? ""].find((owner) => all.includes(owner)) ?? all[0] ?? "";

@@ -135,7 +135,7 @@ async function update(request: RestRequest, { backend }: RestContext): Promise<R
   const updated = await backend.cluster.updateCluster({
     clusterId: cluster?.id ?? "",
     version: { index: version },
-    // Carry over the stored settings that the request omits. An older leader would not preserve them.
+    // The leader validates only what it is sent, so the stored settings that the request omits are added here.
     spec: withPreservedSettings(body, cluster?.spec),
     rotateWorkerToken: queryFlag(request.query, "rotateWorkerToken"),
     rotateManagerToken: queryFlag(request.query, "rotateManagerToken"),

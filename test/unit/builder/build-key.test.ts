@@ -4,7 +4,7 @@ import {
   compareBase,
   isSameIgnoringPulledBases,
 } from "../../../src/builder/deploys/build-key.ts";
-import { isLegacyBuildKey } from "../../../src/model/images/older-versions/build-key.ts";
+import { isSingleDigestKey } from "../../../src/model/images/single-digest-key.ts";
 
 const platform = { os: "linux", architecture: "amd64" };
 const base = (year: number, isPulled = true, name = "debian") => ({
@@ -43,7 +43,7 @@ describe("the key of a deploy's image", () => {
 
   it("fits into a release with any number of bases, and covers them all", () => {
     const keyWith = (last: number) => buildKeyOf("", [...Array(20).fill(base(9999)), base(last)]);
-    assert.ok(keyWith(2025).length <= 256 && !isLegacyBuildKey(keyWith(2025)));
+    assert.ok(keyWith(2025).length <= 256 && !isSingleDigestKey(keyWith(2025)));
     assert.notEqual(keyWith(2025), keyWith(2026));
   });
 });

@@ -8,7 +8,6 @@ import type { FetchStores } from "../../../src/image/downloads/layer-fetch.ts";
 import { LayerStore } from "../../../src/image/layer-store.ts";
 import { type VerifiedOffer, verifyOffer } from "../../../src/image/peers/image-offer.ts";
 import { IncomingImage, type ReadBlob } from "../../../src/image/peers/incoming-image.ts";
-import { originOf } from "../../../src/image/peers/tag-origin.ts";
 import { heldImage, limitInventory } from "../../../src/platform/worker/images/inventory.ts";
 import { tempFolder } from "../../support/folders.ts";
 import { packTar, sha256, testImageConfig } from "../../support/images/test-image.ts";
@@ -139,13 +138,6 @@ describe("IncomingImage", () => {
 
 describe("the inventory of a node", () => {
   const image = { id: "i", layers: [], tags: ["app:1", "mine:1"], digests: ["app@sha256:d"] };
-
-  it("tells pulled tags from loaded ones in an index of an earlier version", () => {
-    assert.deepEqual(
-      image.tags.map((tag) => originOf(image, tag).kind),
-      ["pulled", "made"],
-    );
-  });
 
   it("keeps the newest images within 128 KiB", () => {
     const all = Array.from({ length: 2000 }, (_, id) => heldImage({ ...image, id: `${id}` }, ""));

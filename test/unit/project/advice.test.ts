@@ -17,8 +17,7 @@ interface File {
 }
 type Row = readonly [refused: File, advice: RegExp, ...followed: File[]];
 
-const nodesOf = (version: string) =>
-  ["n1", "n2"].map((hostname) => ({ hostname, architecture: "x86_64", version }));
+const nodes = ["n1", "n2"].map((hostname) => ({ hostname, architecture: "x86_64" }));
 const fixed = "networks: {default: {ipv4_address: 10.1.0.2}}";
 const pin = "deploy: {placement: {constraints: [node.hostname==n1]}}";
 const socket = "volumes: [/var/run/docker.sock:/var/run/docker.sock]";
@@ -37,7 +36,7 @@ function read(
     () => undefined,
     { readBytes: () => undefined },
     purpose,
-    { ...noContext, stack: "s", nodes: nodesOf("0.5.0"), ...context },
+    { ...noContext, stack: "s", nodes, ...context },
   );
   const [errors = "", warnings = ""] = [problems.errors, problems.warnings].map((list) =>
     list.map(({ message }) => message).join("\n"),
@@ -71,7 +70,6 @@ const ofDeploy: readonly Row[] = [
     { b: "dns: a, networks: [n, default]", rest: "networks: {n: {}}" },
   ],
   [{ b: "dns: a, network_mode: host" }, /and no network_mode/, { b: "dns: a" }],
-  [{ b: "dns: a", context: { nodes: nodesOf("0.4.0") } }, /upgrade n1, n2 first/, { b: "dns: a" }],
   [{ b: "pid: 'service:a'" }, /use pid: host/, { a: `pid: host, ${pin}`, b: `pid: host, ${pin}` }],
   [{ b: "ipc: 'service:a'" }, /must be private or host/, { b: "ipc: private" }, { b: "ipc: host" }],
   [{ b: "network_mode: 'service:a'" }, /remove the key and call a by its name/, {}],

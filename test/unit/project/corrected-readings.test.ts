@@ -1,7 +1,7 @@
 import { type ParserDifference, Problems } from "../../../src/project/problems.ts";
 import type { StackFile } from "../../../src/project/schema/stack-model.ts";
 import { noContext } from "../../../src/project/semantics/draft.ts";
-import { reportParserDifferences } from "../../../src/project/semantics/older-versions/changed-values.ts";
+import { reportParserDifferences } from "../../../src/project/semantics/parser-differences.ts";
 import { readStack } from "../../../src/project/semantics/read-stack.ts";
 import { having, partOf, table } from "../../support/tables.ts";
 import { deployed } from "./semantics/read-up.ts";
@@ -10,14 +10,14 @@ const location = { file: "f", line: 1, column: 1 };
 const data = Buffer.from("new");
 
 table(
-  "a value that older clients read differently",
+  "a value that stack deploy reads differently",
   ([Env, given, key = {}]: [string[], Partial<ParserDifference>?, StackFile?]) => {
     const problems = new Problems(true);
     problems.parserDifferences.push({
       location,
       name: "A",
       value: "new",
-      legacyValue: "old",
+      stackValue: "old",
       caveat: "it is cut",
       ...given,
     });
@@ -60,10 +60,10 @@ table(
     "is in doubt if it loses a dollar sign": [
       "pa$word",
       having({
-        parserDifferences: [{ value: "pa", legacyValue: "pa$word", caveat: /no longer kept/ }],
+        parserDifferences: [{ value: "pa", stackValue: "pa$word", caveat: /is not kept/ }],
       }),
     ],
-    "keeps the older reading if Compose refuses it": [
+    "keeps the reading of stack deploy if Compose refuses it": [
       "a${!",
       having({
         parserDifferences: [],

@@ -1,6 +1,6 @@
 import { type ParserDifference, Problems } from "../../../src/project/problems.ts";
 import { noContext } from "../../../src/project/semantics/draft.ts";
-import { reportParserDifferences } from "../../../src/project/semantics/older-versions/changed-values.ts";
+import { reportParserDifferences } from "../../../src/project/semantics/parser-differences.ts";
 import { table } from "../../support/tables.ts";
 import { deployed, readUp } from "./semantics/read-up.ts";
 
@@ -10,7 +10,7 @@ function report([given, running, keys = ""]: [Partial<ParserDifference>, string[
     location: { file: "f", line: 1, column: 1 },
     name: "A",
     value: "pw",
-    legacyValue: "pw$x",
+    stackValue: "pw$x",
     caveat: "it is cut",
     ...given,
   });
@@ -30,7 +30,7 @@ table("a password that Compose cuts at a dollar sign", report, {
   ],
   "is accepted for a new service": [[{ service: "b" }, ["A=pw$x"]], ""],
   "is a warning if the service had none": [
-    [{ service: "a", legacyValue: undefined }, ["B=1"]],
+    [{ service: "a", stackValue: undefined }, ["B=1"]],
     "warning",
   ],
   "is an error within a running URL": [[{}, ["URL=u:pw$x@db"]], "error"],

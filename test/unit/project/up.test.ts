@@ -261,13 +261,6 @@ describe("the meaning of docker compose up", () => {
       assert.deepEqual([errors, untouched], ["", ["s_b"]]);
     });
 
-    it("stays in the release while a manager would remove it, and options are refused", () => {
-      const services = { a: "", b: "profiles: [p]" };
-      const given = { deployedSpecs: read(services, {}, "deploy").specs, oldManagers: ["n1"] };
-      assert.deepEqual(read(services, given).specs, given.deployedSpecs);
-      assert.match(read({ c: "network_mode: none" }, given).errors, /upgrade n1 first/);
-    });
-
     it("gets Compose's meaning with a change, unless that would apply further keys", () => {
       const c = "depends_on: {a: {condition: service_started, restart: true}}";
       const deployedSpecs = read({ a: "", b: "restart: no", c }, {}, "deploy").specs;

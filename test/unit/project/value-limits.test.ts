@@ -1,7 +1,7 @@
 import { must } from "../../../src/base/assert.ts";
 import { anything, integer, mapOf, record } from "../../../src/project/fields/decode.ts";
-import { parseOlderDotenv } from "../../../src/project/load/older-versions/dotenv.ts";
 import { parseFile } from "../../../src/project/load/parse.ts";
+import { parseStackDotenv } from "../../../src/project/load/stack-dotenv.ts";
 import { kindName, scalar } from "../../../src/project/load/tree.ts";
 import { Problems } from "../../../src/project/problems.ts";
 import { readPullPolicy } from "../../../src/project/semantics/pull-policy.ts";
@@ -43,7 +43,7 @@ table("the period of a pull policy", (text: string) => readPullPolicy(text)?.pul
 
 table(
   "a value in an env file of stack deploy",
-  (text: string) => parseOlderDotenv(text, () => undefined).assignments[0]?.value,
+  (text: string) => parseStackDotenv(text, () => undefined).assignments[0]?.value,
   {
     "ends before a comment": ["A=1 # one", "1"],
     "has escapes in double quotes": ['A="\\$B\\n"', "$B\n"],

@@ -12,7 +12,7 @@ import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
 import { type FileTable, filesOf, fileTables } from "../../../manager/common/file-references.ts";
 import { recordFeature } from "../../../manager/features/record-features.ts";
 import { isFeatureAvailable, requireFeature } from "../../../model/features/availability.ts";
-import { isLegacyBuildKey } from "../../../model/images/older-versions/build-key.ts";
+import { isSingleDigestKey } from "../../../model/images/single-digest-key.ts";
 import {
   hasSucceeded,
   isReleaseInProgress,
@@ -328,9 +328,9 @@ function sharedFileWarnings(
 // Upgrades legacy build keys, so that the first deploy after a Skep upgrade does not count the same images as a change.
 function withRenewedKeys(stored: Release, requested: Release): Release {
   const steps = stored.steps.map((step) => {
-    if (!isLegacyBuildKey(step.buildKey)) return step;
+    if (!isSingleDigestKey(step.buildKey)) return step;
     const { buildKey } = requested.steps.find(({ name }) => name === step.name) ?? step;
-    return isLegacyBuildKey(buildKey) ? step : { ...step, buildKey };
+    return isSingleDigestKey(buildKey) ? step : { ...step, buildKey };
   });
   return steps.every((step, index) => step === stored.steps[index]) ? stored : { ...stored, steps };
 }

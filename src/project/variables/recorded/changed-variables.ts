@@ -108,7 +108,7 @@ function changesIn(scope: Scope, deployer: Deployer): Change[] {
     if (old?.value === now?.value) return [];
     const oldPath = old?.source.kind === "shell" ? undefined : old?.source.path;
     const isTracked = files.find(({ path }) => path === oldPath)?.copy?.Owner === gitOwner;
-    // Older clients record a checkout as the source of a tracked file.
+    // A stored release may name a checkout as the source of a tracked file.
     const from: VariableSource | undefined =
       old?.source.kind === "private" && isTracked
         ? { kind: "git", path: old.source.path }
@@ -119,7 +119,7 @@ function changesIn(scope: Scope, deployer: Deployer): Change[] {
     const isLineMissing = from?.kind === "private" && !after(name).some(isInOldFile);
     const changedPath = to?.kind === "private" && !isLineMissing ? to.path : oldPath;
     const owner = oldFiles.find(({ path }) => path === changedPath)?.copy?.Owner;
-    // An empty file has no owner, and neither has one that was inferred from an old release.
+    // An empty file has no owner, and neither has one that was inferred from a release without inputs.
     const isForeign = owner
       ? owner !== gitOwner && !deployer.is(owner)
       : owner === "" && from?.kind === "private";

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { must } from "../../../base/assert.ts";
-import { ClusterError, } from "../../../base/errors.ts";
+import { ClusterError } from "../../../base/errors.ts";
 import type { NetworkAttachmentConfig } from "../../../gen/skep/NetworkAttachmentConfig.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";

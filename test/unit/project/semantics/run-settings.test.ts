@@ -58,7 +58,6 @@ const active = (...names: string[]) =>
 
 table("a service with an inactive profile", readUp, {
   "is left out although it runs": [[[idle, ""], deployed()], active("b")],
-  "is not created by old managers": [[[idle, ""], { oldManagers: ["m"] }], active("b")],
   "is active with the empty profile": [["profiles: ['']"], active("a")],
   "cannot be required": [
     [[idle, "depends_on: {a: {condition: service_started, required: true}}"]],

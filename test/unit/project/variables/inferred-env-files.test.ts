@@ -3,7 +3,7 @@ import { valuesIn } from "../../../../src/project/variables/env-texts.ts";
 import {
   inferFiles,
   withInferredValues,
-} from "../../../../src/project/variables/older-versions/infer-files.ts";
+} from "../../../../src/project/variables/migrations/infer-files.ts";
 import type { ProjectSource } from "../../../../src/project/variables/read-inputs.ts";
 import { table } from "../../../support/tables.ts";
 

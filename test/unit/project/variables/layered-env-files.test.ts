@@ -53,7 +53,7 @@ table(
     return problems.parserDifferences;
   },
   {
-    "name a value that older clients read differently": [
+    "name a value that stack deploy reads differently": [
       ["B=$A", true],
       having([{ name: "B", value: "1", service: "web" }]),
     ],

@@ -7,7 +7,7 @@ import { readStack } from "../../../src/project/semantics/read-stack.ts";
 
 type Given = Partial<Record<".env" | "a.env" | "b.env" | "keys", string>>;
 
-describe("values that Skep 0.5.0 has read differently", () => {
+describe("values that stack deploy reads differently", () => {
   const keys = "environment: { V: 'x/${W}' }";
   const table: { given: Given; former: string; want: string; names?: string; stays?: RegExp }[] = [
     { given: { "b.env": "V=#fff" }, former: "", want: "#fff" },
@@ -96,7 +96,7 @@ function read(given: Given, running?: string, purpose: "up" | "deploy" = "up") {
     purpose,
     context,
   );
-  const isCorrection = ({ message }: Problem) => message.includes("0.5.0");
+  const isCorrection = ({ message }: Problem) => message.includes("the rules of stack deploy");
   return {
     value: model.services[0]?.fields.environment?.["V"],
     errors: problems.errors.map(problemLine),

@@ -11,7 +11,7 @@ import { hasRemoteSource } from "../../dockerfile/reads.ts";
  * The build key as versions up to 0.4.0 computed it; "" if a step downloads something. It hashes the whole context if
  * any source has a wildcard. Do not change it, or an upgrade would rebuild and restart every service.
  */
-export async function legacyBuildKeyOf(
+export async function singleDigestKeyOf(
   request: BuildRequest,
   { stages, keyInputs, contextPaths }: BuildPlan,
   inputs: Pick<BuildInputs, "dockerfile" | "folder">,
@@ -47,10 +47,10 @@ function platforms(target: string): Record<string, string> {
 }
 
 /**
- * If the current image's legacy key still matches, returns the bases that it was built on. Version 0.4.0 used the
- * node's own tags and ignored the service's platform, so those variants are tried too.
+ * If the current image's single-digest key still matches, returns the bases that it was built on. Version 0.4.0 used
+ * the node's own tags and ignored the service's platform, so those variants are tried too.
  */
-export async function basesOfLegacyKey(
+export async function basesOfSingleDigestKey(
   current: KeyedImage,
   { plan, bases }: { plan: BuildPlan; bases: readonly Base[] },
   {
@@ -69,12 +69,12 @@ export async function basesOfLegacyKey(
   const idVariants = String(tagged) === String(found) ? [found] : [found, tagged];
   for (const platform of platformVariants) {
     for (const imageIds of idVariants) {
-      const legacyKey = await legacyBuildKeyOf(
+      const key = await singleDigestKeyOf(
         { ...request, platform },
         { ...plan, keyInputs: { imageIds, paths } },
         inputs,
       );
-      if (legacyKey !== current.key) continue;
+      if (key !== current.key) continue;
       return bases.map((base) => {
         const matchedId = imageIds[found.indexOf(base.image.id)] ?? "";
         return { ...base, image: images.find(matchedId) ?? base.image };

@@ -1,13 +1,13 @@
-import type { Assignment, Dotenv, DotenvProblem } from "../dotenv.ts";
-import { SubstitutionError, substitute, type Variables } from "../substitute.ts";
+import type { Assignment, Dotenv, DotenvProblem } from "./dotenv.ts";
+import { SubstitutionError, substitute, type Variables } from "./substitute.ts";
 
 const escapes: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
 
 /**
- * Parses an env file as Skep did up to 0.5.0. The behaviour must not change: `stack deploy` still uses this parser, and
- * `skep deploy` uses it to report values that Compose parses differently.
+ * Parses an env file for `skep stack deploy`. `skep deploy` follows Compose instead, and uses this parser to find the
+ * values that would change in a running stack.
  */
-export function parseOlderDotenv(
+export function parseStackDotenv(
   text: string,
   variables: Variables,
   overrides?: Variables,
@@ -37,8 +37,7 @@ class DotenvReader implements Dotenv {
   next(): boolean {
     if (this.#offset >= this.#text.length) return false;
     const [line, start] = [this.#line, this.#offset];
-    // Matches an optional "export", the name, and the separator "=" or ": ". `[^\S
-    // ]` is whitespace within a line.
+    // Matches an optional "export", the name, and the separator "=" or ": ". `[^\S\n]` is whitespace within a line.
     const [, name, separator] =
       this.#consume(
         /[^\S\n]*(?:export[^\S\n]+)?(?:([^\s=#]+(?==)|[A-Za-z_][\w.-]*)[^\S\n]*(=[^\S\n]*|:[^\S\n]+)?)?/y,

@@ -1,15 +1,15 @@
-import type { ServiceSpecJson } from "../../../api/wire/service.ts";
-import type { ParserDifference, Problems } from "../../problems.ts";
-import type { StackModel } from "../../schema/stack-model.ts";
-import { deployedSpecOf, type UpContext } from "../draft.ts";
+import type { ServiceSpecJson } from "../../api/wire/service.ts";
+import type { ParserDifference, Problems } from "../problems.ts";
+import type { StackModel } from "../schema/stack-model.ts";
+import { deployedSpecOf, type UpContext } from "./draft.ts";
 
-/** Which value the running stack uses: the legacy parser's ("former") or Compose's ("corrected"). */
-type ValueInUse = "former" | "corrected" | "unknown";
+/** Which value the running stack uses: that of `skep stack deploy`, or Compose's. */
+type ValueInUse = "stack" | "compose" | "unknown";
 
 /**
- * Warns about values that Skep 0.5.0 parsed differently from Compose, until the stack runs with the new values. If the
- * new value is suspect, such as a truncated password, replacing the old one is an error. Returns the differences that
- * caused errors.
+ * Warns about values that the rules of `skep stack deploy` read differently from Compose's, until the stack runs with
+ * Compose's values. If Compose's value is suspect, such as a truncated password, replacing the running one is an error.
+ * Returns the differences that caused errors.
  */
 export function reportParserDifferences(
   model: StackModel,
@@ -34,10 +34,10 @@ export function reportParserDifferences(
       service === undefined
         ? valueInStack(difference, deployedVariables, specText, changedValues)
         : valueInService(difference, deployedSpecOf(context, service));
-    const change = `${name} is read as Compose reads it, which gives another value than up to Skep 0.5.0`;
-    const mayReplaceLegacy = running === "former" || isOutsideSpecs;
-    const isConfirmedCorrect = running === "corrected" && !isOutsideSpecs;
-    if (caveat && mayReplaceLegacy) {
+    const change = `${name} is read as Compose reads it, which gives another value than the rules of stack deploy`;
+    const mayReplaceStackValue = running === "stack" || isOutsideSpecs;
+    const isConfirmedCorrect = running === "compose" && !isOutsideSpecs;
+    if (caveat && mayReplaceStackValue) {
       harmful.push(difference);
       problems.error(location, `${change}: ${caveat}`);
     } else if (context.deployedSpecs.length > 0 && !isConfirmedCorrect)
@@ -47,36 +47,36 @@ export function reportParserDifferences(
 }
 
 function valueInService(
-  { name, value, legacyValue }: ParserDifference,
+  { name, value, stackValue }: ParserDifference,
   spec?: ServiceSpecJson,
 ): ValueInUse {
   // A new service has no old value to lose.
-  if (spec === undefined) return "corrected";
+  if (spec === undefined) return "compose";
   const entry = variablesOf(spec).find((variable) => variable.startsWith(`${name}=`));
   const running = entry?.slice(name.length + 1);
-  if (running === value) return "corrected";
-  return running !== undefined && running === legacyValue ? "former" : "unknown";
+  if (running === value) return "compose";
+  return running !== undefined && running === stackValue ? "stack" : "unknown";
 }
 
 // A project variable may be interpolated into any string of a spec, so search them all. Short values can match by
 // chance.
 function valueInStack(
-  { name, value = "", legacyValue = "" }: ParserDifference,
+  { name, value = "", stackValue = "" }: ParserDifference,
   deployedVariables: ReadonlySet<string>,
   specText: string,
   changedValues: readonly string[],
 ): ValueInUse {
-  if (deployedVariables.has(`${name}=${value}`)) return "corrected";
-  if (deployedVariables.has(`${name}=${legacyValue}`)) return "former";
-  // If the legacy value is a substring of the new one, occurrences of the new value are no evidence for it.
-  const isLegacySubstring = value.includes(legacyValue);
-  const rest = isLegacySubstring ? specText.replaceAll(value, "") : specText;
-  const isDistinctive = legacyValue.includes("$");
-  if (isDistinctive && rest.includes(legacyValue)) return "former";
-  const specsHaveLegacy = !isLegacySubstring && specText.includes(legacyValue);
+  if (deployedVariables.has(`${name}=${value}`)) return "compose";
+  if (deployedVariables.has(`${name}=${stackValue}`)) return "stack";
+  // If `stackValue` is a substring of Compose's value, occurrences of the latter are no evidence for it.
+  const isSubstring = value.includes(stackValue);
+  const rest = isSubstring ? specText.replaceAll(value, "") : specText;
+  const isDistinctive = stackValue.includes("$");
+  if (isDistinctive && rest.includes(stackValue)) return "stack";
+  const specsHaveStackValue = !isSubstring && specText.includes(stackValue);
   const deployIntroducesValue = changedValues.some((changedValue) => changedValue.includes(value));
-  const mayUseLegacy = specsHaveLegacy || deployIntroducesValue;
-  return specText.includes(value) && !mayUseLegacy ? "corrected" : "unknown";
+  const mayUseStackValue = specsHaveStackValue || deployIntroducesValue;
+  return specText.includes(value) && !mayUseStackValue ? "compose" : "unknown";
 }
 
 function valuesOutsideSpecs({ secrets, configs, services }: StackModel): Set<unknown> {
@@ -97,11 +97,11 @@ function textsIn(value: unknown): string[] {
   return [String(value).replaceAll('{{"{{"}}', "{{")];
 }
 
-/** Warns that these variables keep their legacy values, and explains why. */
-export function warnOfLegacyValues(harmful: readonly ParserDifference[], problems: Problems): void {
+/** Warns that these variables keep their running values, and explains why. */
+export function warnOfKeptValues(harmful: readonly ParserDifference[], problems: Problems): void {
   for (const { location, name, caveat } of harmful)
     problems.warn(
       location,
-      `${name} keeps its value, since this file is still read as up to Skep 0.5.0. For Compose, ${caveat}`,
+      `${name} keeps its value, since this file is still read by the rules of stack deploy. For Compose, ${caveat}`,
     );
 }
