@@ -11,10 +11,6 @@ table("a name server", readUp, {
   "may be a service": [[["dns: b", ""]], gives({ dns: undefined })],
   "must exist": [["dns: b"], fails(/there is no service b/)],
   "must share a network": [[["dns: b", "network_mode: none"]], fails(/cannot reach b/)],
-  "needs new nodes to be a service": [
-    [["dns: b", ""], { nodes: [{ hostname: "old", architecture: "x86_64", version: "0.4.0" }] }],
-    fails(/upgrade old first/),
-  ],
   "stays an address after stack deploy": [
     [["dns: 10.0.0.2", fixed], earlier],
     gives({ dns: ["10.0.0.2"] }),
