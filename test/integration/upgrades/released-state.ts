@@ -10,6 +10,7 @@ import { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { writeFiles } from "../../support/folders.ts";
 import { buildTestImage } from "../../support/images/test-image.ts";
+import { checkArchive, checkRestoreIsPlanned, epochsOf, leasedVolumes } from "../../support/released/released-archive.ts";
 import {
   checkDepot,
   checkResolverState,
@@ -37,7 +38,7 @@ import { until } from "../../support/until.ts";
 
 /**
  * The first versions had no builds, autoscaling or encrypted networks. 0.3.0 added the site, 0.4.0 the wiki, 0.5.0 the
- * ledger, 0.6.0 the forum, and 0.7.0 the depot.
+ * ledger, 0.6.0 the forum, 0.7.0 the depot, and 0.8.0 the archive.
  */
 function contentOf(version: string) {
   const isFirst = ["9b044b9", "5997d44"].includes(version);
@@ -46,7 +47,8 @@ function contentOf(version: string) {
   const hasLedger = hasWiki && version !== "09fdd86e";
   const hasForum = hasLedger && version !== "cf816ad1";
   const hasDepot = hasForum && version !== "2afce078";
-  return { isFirst, hasSite, hasWiki, hasLedger, hasForum, hasDepot };
+  const hasArchive = hasDepot && version !== "763b1fcc";
+  return { isFirst, hasSite, hasWiki, hasLedger, hasForum, hasDepot, hasArchive };
 }
 
 /** `version` is the name of a folder in test/released. */
@@ -54,7 +56,7 @@ export function describeReleasedState(version: string): void {
   describe(`the state of version ${version}`, function () {
     this.timeout(300_000);
     const folder = join(releasedFolder, version);
-    const { isFirst, hasSite, hasWiki, hasLedger, hasForum, hasDepot } = contentOf(version);
+    const { isFirst, hasSite, hasWiki, hasLedger, hasForum, hasDepot, hasArchive } = contentOf(version);
     const repository = join(folder, "repository.tar.xz");
     /** Gives a daemon its own view of the folder in which the state expects the repository. */
     let prefix: string[] = [];
@@ -106,15 +108,34 @@ export function describeReleasedState(version: string): void {
         checkResolverState(join(folder, "resolver.json"));
         const [manager] = await openAll(network.hosts, ["manager", "worker"]);
         await untilBothReady(must(manager, "the manager"));
-        await checkDepot(must(manager, "the manager"));
+        await checkDepot(must(manager, "the manager"), hasArchive);
+      });
+    }
+
+    if (hasArchive) {
+      it("has its revisions, epochs, lease and the backups of its database", async () => {
+        const manager = await unpack(must(network.hosts[0], "a host"), "manager");
+        const worker = await unpack(must(network.hosts[1], "a host"), "worker");
+        const epochs = epochsOf(manager);
+        assert.deepEqual(leasedVolumes(worker), ["archive_rows"]);
+        await Promise.all([manager.start(prefix), worker.start(prefix)]);
+        await untilBothReady(manager);
+        assert.deepEqual(epochsOf(manager).slice(0, -1), epochs);
+        await checkArchive(manager);
+        assert.deepEqual(leasedVolumes(worker), ["archive_rows"]);
+      });
+
+      it("plans the restore of its database if the worker stays off", async () => {
+        setClocksBack();
+        await must(network.hosts[1], "a host").die();
+        const [manager] = await openAll(network.hosts.slice(0, 1), ["manager"]);
+        await checkRestoreIsPlanned(must(manager, "the manager"));
       });
     }
 
     if (hasLedger) {
       it("has its history and all else that expires, on the day when it was saved", async () => {
-        const savedAtMs = Date.parse(readFileSync(join(folder, "saved-at"), "utf8").trim());
-        const clock = shiftedClock(must(network.hosts[0], "a host"), savedAtMs - Date.now());
-        prefix = [...prefix, ...clock.prefix];
+        setClocksBack();
         const manager = must(
           (await openAll(network.hosts, ["manager", "worker"]))[0],
           "the manager",
@@ -183,18 +204,28 @@ export function describeReleasedState(version: string): void {
       });
     }
 
+    function setClocksBack(): void {
+      const savedAtMs = Date.parse(readFileSync(join(folder, "saved-at"), "utf8").trim());
+      const clock = shiftedClock(must(network.hosts[0], "a host"), savedAtMs - Date.now());
+      prefix = [...prefix, ...clock.prefix];
+    }
+
     async function openAll(hosts: readonly TestHost[], archives: readonly string[]) {
-      // The stored build cache would be collected for its age.
-      const daemons = hosts.map((host) => new TestDaemon(host, "skepd", ["--gc-age=0"]));
-      for (const [index, { host }] of daemons.entries()) {
-        const data = join(host.stateDir, "d");
-        mkdirSync(data, { recursive: true });
-        const archive = join(folder, `${must(archives[index], "an archive")}.tar.xz`);
-        await runCommand("tar", ["-C", data, "--xattrs", "--xattrs-include=*", "-xJf", archive]);
-        moveRecords(data);
-      }
+      const daemons = await Promise.all(
+        hosts.map((host, index) => unpack(host, must(archives[index], "an archive"))),
+      );
       await Promise.all(daemons.map((daemon) => daemon.start(prefix)));
       return daemons;
+    }
+
+    async function unpack(host: TestHost, name: string): Promise<TestDaemon> {
+      const data = join(host.stateDir, "d");
+      mkdirSync(data, { recursive: true });
+      const archive = join(folder, `${name}.tar.xz`);
+      await runCommand("tar", ["-C", data, "--xattrs", "--xattrs-include=*", "-xJf", archive]);
+      moveRecords(data);
+      // The stored build cache would be collected for its age.
+      return new TestDaemon(host, "skepd", ["--gc-age=0"]);
     }
   });
 }
@@ -217,12 +248,13 @@ function moveRecords(data: string): void {
 }
 
 async function checkCluster(manager: TestDaemon, version: string): Promise<void> {
-  const { isFirst, hasSite, hasWiki, hasLedger, hasForum, hasDepot } = contentOf(version);
+  const { isFirst, hasSite, hasWiki, hasLedger, hasForum, hasDepot, hasArchive } = contentOf(version);
   const list = async (...args: string[]) =>
     (await skep(manager, ...args)).trim().split("\n").sort();
   assert.deepEqual(await list("service", "ls", "--format", "{{.Name}} {{.Mode}}"), [
     "agent global",
     ...(hasForum ? ["album_photos replicated"] : []),
+    ...(hasArchive ? ["archive_db replicated"] : []),
     ...(isFirst ? [] : ["db replicated"]),
     ...(hasDepot ? ["depot_built replicated", "depot_skipped replicated"] : []),
     ...(hasForum ? ["forum_app replicated"] : []),

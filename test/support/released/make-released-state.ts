@@ -7,6 +7,7 @@ import { projectRoot } from "../cluster/test-daemon.ts";
 import { buildTestImage } from "../images/test-image.ts";
 import { until } from "../until.ts";
 import type * as Interfaces from "./interfaces.ts";
+import { makeArchive } from "./released-archive.ts";
 import { makeDepot, releasedStock, saveResolverState } from "./released-depot.ts";
 import { makeForum, releasedDisk } from "./released-forum.ts";
 import { makeLedger, readPast } from "./released-ledger.ts";
@@ -67,6 +68,7 @@ async function make(manager: Daemon, worker: Daemon): Promise<void> {
   writeFileSync(join(folder, "site-root.pem"), await makeSite(manager, releasedRepository));
   await makeWiki(wikiOn(manager));
   await makeForum(manager);
+  await makeArchive(manager, worker);
   await makeLedger(manager);
   await skep(manager, "swarm", "update", "--encrypted");
   await skep(manager, "swarm", "address", "add", floatingIp);

@@ -9,6 +9,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { runCommand, tryCommand } from "../../../src/base/command.ts";
+import { previousVersion } from "../../../src/base/version.ts";
 import { projectRoot } from "../cluster/test-daemon.ts";
 import { cachedFolder } from "../programs/cache-folder.ts";
 import { npmEnvironment } from "../programs/npm-environment.ts";
@@ -26,22 +27,11 @@ export const releases = {
   "0.8.0": "296f984fa",
 } as const;
 
-/** CI tests the upgrade from this one. */
-export const previousRelease = "0.8.0";
+/** The only release that may run beside this version. */
+export const previousRelease = previousVersion;
 
-/** Scripts are recorded from 0.6.0 on. */
-export const versionsWithScripts = (Object.keys(releases) as (keyof typeof releases)[]).filter(
-  (version) => !isEarlier(version, "0.6.0"),
-);
-
-export function isEarlier(version: string, than: string): boolean {
-  return version.localeCompare(than, "en", { numeric: true }) < 0;
-}
-
-/** The file with a version's recorded script. */
-export function scriptFileOf(version: keyof typeof releases): string {
-  return join(releasedFolder, releases[version], "script.txt");
-}
+/** The file with the recorded script of the previous release. */
+export const previousScriptFile = join(releasedFolder, releases[previousRelease], "script.txt");
 
 /**
  * The folder with a build of a released version, for `TestDaemon.build`. It is made from this repository's history,

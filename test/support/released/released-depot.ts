@@ -63,12 +63,15 @@ export async function makeDepot(manager: TestDaemon): Promise<void> {
     await run(`update -q --env-add VERSION=${version} --args false NAME`, [1]);
 }
 
-/** Checks all that `makeDepot` has left. */
-export async function checkDepot(manager: TestDaemon): Promise<void> {
+/** Checks all that `makeDepot` has left. Without stored revisions, only two specs of `retried` are known. */
+export async function checkDepot(manager: TestDaemon, hasRevisions: boolean): Promise<void> {
   await checkInputs(manager);
   await checkLocation(manager);
   const retried = operator(manager, "skep", "retried");
-  assert.equal(await retried.history(), "2 failed, 1 completed");
+  assert.equal(
+    await retried.history(),
+    hasRevisions ? "4 failed, 3 failed, 2 completed, 1 completed" : "2 failed, 1 completed",
+  );
   await retried.run("rollback -q NAME");
   await retried.serves("2", 1);
 }
