@@ -5,19 +5,11 @@ import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { runCommand } from "../../src/base/command.ts";
 import { composePackages } from "../support/builds/buildx-docker.ts";
-import {
-  docker,
-  failed,
-  httpGet,
-  joinSwarm,
-  skep,
-  TestCluster,
-} from "../support/cluster/test-cluster.ts";
+import { docker, failed, httpGet, skep, TestCluster } from "../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../support/cluster/test-daemon.ts";
 import { buildTestImage } from "../support/images/test-image.ts";
 import { condaProgram } from "../support/programs/conda-program.ts";
-import { DeployProject } from "../support/projects/deploy-project.ts";
-import { releasedBuild } from "../support/released/released-build.ts";
+import type { DeployProject } from "../support/projects/deploy-project.ts";
 import { until } from "../support/until.ts";
 import {
   acknowledged,
@@ -72,9 +64,8 @@ describe("skep adopt beside two Docker Engines", function () {
       process.stdout.write("skipped: this needs dockerd, and micromamba to install Compose\n");
       this.skip();
     }
-    cluster = await TestCluster.create({ managers: 1, workers: 1, spares: 1 });
+    cluster = await TestCluster.create({ managers: 1, workers: 1 });
     await cluster.heartbeatEvery("20s");
-    await cluster.spares[0]?.stop();
     worker = must(cluster.workers[0], "the worker");
     engines = [cluster.first.dockerBeside(), worker.dockerBeside()];
     await Promise.all(engines.map((engine) => engine.start()));
@@ -235,19 +226,5 @@ describe("skep adopt beside two Docker Engines", function () {
     const logs =
       cluster.members.map(({ logFile }) => readFileSync(logFile, "utf8")).join() + output;
     assert.deepEqual([logs.includes(password), logs.includes(data(password))], [false, false]);
-  });
-
-  it("names a node of an older version", async () => {
-    const old = must(cluster.spares[0], "a spare host");
-    await runCommand("rm", ["-r", join(old.host.stateDir, "d")]);
-    await old.restartAs(await releasedBuild("0.3.0"));
-    await joinSwarm(old, "worker", cluster.first);
-    const named = async () =>
-      /node h3: its version of Skep cannot adopt/.test(await shop.skep("adopt shop", 1));
-    await until("the old node's name", 90_000, named, 1_000);
-    assert.match(
-      await new DeployProject(old, "old", { "compose.yaml": "" }).skep("adopt shop", 1),
-      /too old/,
-    );
   });
 });

@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { must } from "../../src/base/assert.ts";
 import { shellWords } from "../../src/project/values/shell-words.ts";
 import { scriptImage } from "../support/cluster/script-service.ts";
-import { nodeIdOf, nodesOf, skep, TestCluster } from "../support/cluster/test-cluster.ts";
-import { projectRoot, type TestDaemon } from "../support/cluster/test-daemon.ts";
+import { nodeIdOf, skep, TestCluster } from "../support/cluster/test-cluster.ts";
+import type { TestDaemon } from "../support/cluster/test-daemon.ts";
 import { DeployProject } from "../support/projects/deploy-project.ts";
+import { upgradeStopped } from "../support/released/change-version.ts";
 import { releasedBuild } from "../support/released/released-build.ts";
 import { until } from "../support/until.ts";
 import { cutPower, othersThan } from "./host-faults.ts";
@@ -109,31 +110,12 @@ describe("restores of PostgreSQL and the services around it", function () {
   });
   after(async () => await cluster?.destroy());
 
-  it("changes nothing before the answer, also under a leader of 0.6.0", async () => {
-    const refuse = async (project: DeployProject) => {
-      assert.match(
-        (await project.answer("volume restore shop_uploads", "n")).asked,
-        /too old to preview/,
-      );
-      assert.doesNotMatch(await shop.skep("volume ls --cluster"), /restoring|set aside/);
-    };
-    await refuse(shop);
-    const follower = must(cluster.workers[1], "h3");
-    await follower.restartAs(projectRoot);
-    await shop.skep("node promote h3");
-    await until("a second manager", 120_000, () => nodesOf(follower).catch(() => undefined), 500);
-    await refuse(new DeployProject(follower, "shop", { "compose.yaml": "" }));
-  });
-
   describe("after the upgrade", () => {
-    before(async () => {
-      for (const daemon of alive.filter(({ build }) => build !== projectRoot))
-        await daemon.restartAs(projectRoot);
-      const areReady = async () =>
-        (await nodesOf(cluster.first).catch(() => [])).filter(
-          ({ Status }) => Status.State === "ready",
-        ).length === 3;
-      await until("all nodes are ready", 120_000, areReady, 500);
+    before(() => upgradeStopped(cluster));
+
+    it("changes nothing before the answer", async () => {
+      await shop.answer("volume restore shop_uploads", "n");
+      assert.doesNotMatch(await shop.skep("volume ls --cluster"), /restoring|set aside/);
     });
 
     it("restores the uploads, and neither rewinds nor restarts the database", async () => {

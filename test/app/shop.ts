@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { runCommand } from "../../src/base/command.ts";
 import { httpGet, skep, TestCluster } from "../support/cluster/test-cluster.ts";
-import { binaries, projectRoot, type TestDaemon } from "../support/cluster/test-daemon.ts";
+import { projectRoot, type TestDaemon } from "../support/cluster/test-daemon.ts";
 import type { TestHost } from "../support/cluster/test-hosts.ts";
 import { until } from "../support/until.ts";
 import { Customers, type Moment } from "./customers.ts";
@@ -76,7 +76,7 @@ export class Shop {
     const files = ["compose.yaml", "prebuilt.yaml", ...overrides].flatMap((file) => ["-c", file]);
     const args = ["stack", "deploy", "--detach=false", ...files, "shop"];
     const { stdout, stderr } = await runCommand(
-      binaries.skep,
+      join(by.build, "bin/skep"),
       ["-H", `unix://${by.socket}`, ...args],
       {
         cwd: this.folder,

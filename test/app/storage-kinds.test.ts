@@ -5,8 +5,9 @@ import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { scriptImage } from "../support/cluster/script-service.ts";
 import { joinSwarm, TestCluster } from "../support/cluster/test-cluster.ts";
-import { projectRoot, type TestDaemon } from "../support/cluster/test-daemon.ts";
+import type { TestDaemon } from "../support/cluster/test-daemon.ts";
 import { DeployProject } from "../support/projects/deploy-project.ts";
+import { upgradeStopped } from "../support/released/change-version.ts";
 import { releasedBuild } from "../support/released/released-build.ts";
 import { until } from "../support/until.ts";
 import { giveOwnMounts, ownFolderOf } from "../support/volumes/own-mounts.ts";
@@ -130,7 +131,7 @@ describe("each kind of storage, in a cluster that began with 0.6.0", function ()
   it("restarts no task in the upgrade and the next deploy, and keeps each marker", async () => {
     const taskIds = async () => new Set((await old.tasks()).map(({ ID }) => ID));
     const before = await taskIds();
-    for (const node of cluster.daemons) await node.restartAs(projectRoot);
+    await upgradeStopped(cluster);
     await database(postgres("db", "pg")).skep(deploy);
     await sql("create table t as select 'row'::text");
     await old.skep("node update --availability active h3");

@@ -7,7 +7,6 @@ import { RemoteLaptop } from "../../support/cluster/remote-laptop.ts";
 import { nodeIdOf, skep, swarmInfo, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { followInvitation, startUserSshd } from "../../support/cluster/user-logins.ts";
 import { tempFolder } from "../../support/folders.ts";
-import { releasedBuild } from "../../support/released/released-build.ts";
 import { until } from "../../support/until.ts";
 
 const waitMs = 120_000;
@@ -140,24 +139,5 @@ describe("a context that names a cluster", function () {
       "SKEP_SSH_PERSIST=0 skep status",
       /No manager of the swarm \w+ of context shop(?=.*Host key verification failed).*another swarm/s,
     );
-  });
-});
-
-describe("a context of managers with version 0.4.0", function () {
-  this.timeout(900_000);
-  let cluster: TestCluster | undefined;
-
-  after(() => cluster?.destroy());
-
-  it("learns them, and leaves one that was demoted", async () => {
-    cluster = await TestCluster.create({ managers: 2, build: await releasedBuild("0.4.0") });
-    const { first, managers, network } = cluster;
-    const laptop = new RemoteLaptop(await network.addHost());
-    await Promise.all(managers.map((manager) => laptop.getAccess(manager)));
-    await laptop.run(
-      `skep context create old --host ssh://root@${first.host.ip}; skep -c old node demote h1`,
-    );
-    await until("the demotion", waitMs, async () => !(await swarmInfo(first)).ControlAvailable);
-    assert.match(await laptop.run("skep -c old node ls"), /\* +h2 /);
   });
 });

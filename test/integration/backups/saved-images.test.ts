@@ -8,10 +8,9 @@ import { imageFile } from "../../../src/platform/manager/data/repository/image-s
 import { getJson, joinSwarm, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { loadRandomImage } from "../../support/images/image-hosts.ts";
-import { releasedBuild } from "../../support/released/released-build.ts";
 import { until } from "../../support/until.ts";
 
-// Each case continues with what the one before has left. The workers run 0.3.0, which knows nothing of saved images.
+// Each case continues with what the one before has left.
 describe("images in the repository", function () {
   this.timeout(400_000);
   let cluster: TestCluster;
@@ -26,13 +25,11 @@ describe("images in the repository", function () {
   const runs = (name: string) => cluster.converged(name, 1, { timeoutMs: 180_000, by: manager });
 
   before(async () => {
-    const old = await releasedBuild("0.3.0");
     cluster = await TestCluster.create({ managers: 1, spares: 3 });
     await cluster.heartbeatEvery("30s");
     builder = must(cluster.spares[0], "a host");
     manager = must(cluster.spares[1], "a new host");
     worker = must(cluster.spares[2], "a second new host");
-    await Promise.all([builder, worker].map((daemon) => daemon.restartAs(old)));
     await loadRandomImage(cluster.first, "site:1", 1);
     mkdirSync(at("site"));
     writeFileSync(at("site/large"), `${randomBytes(100_000).toString("hex")}\nthe end\n`);

@@ -7,8 +7,7 @@ import { parseSnapshots } from "../../../src/base/restic/output.ts";
 import { pairsOf } from "../../../src/model/backups/snapshot-tags.ts";
 import { scriptImage } from "../../support/cluster/script-service.ts";
 import { nodesOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
-import { projectRoot, type TestDaemon } from "../../support/cluster/test-daemon.ts";
-import { releasedBuild } from "../../support/released/released-build.ts";
+import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { until } from "../../support/until.ts";
 import { BackedUpShop } from "../../support/volumes/backed-up-shop.ts";
 import { plainRestic } from "../../support/volumes/repositories.ts";
@@ -26,11 +25,11 @@ describe("a backup whose completion marker restic cannot read", function () {
   const save = async () => ({ data: shop.write(1000), id: await shop.backUp() });
 
   /** Starts the daemon again without the copies of snapshots that it and restic have cached. */
-  async function restartWithoutCaches(daemon: TestDaemon, build?: string): Promise<void> {
+  async function restartWithoutCaches(daemon: TestDaemon): Promise<void> {
     await daemon.stop();
     const cached = ["-type", "f", "-path", "*/cache/*/snapshots/*"];
     await runCommand("find", [join(daemon.host.stateDir, "d"), "-xdev", ...cached, "-delete"]);
-    await (build ? daemon.restartAs(build) : daemon.start());
+    await daemon.start();
     const areReady = async () =>
       (await nodesOf(shop.cluster.first)).every(({ Status }) => Status.State === "ready");
     await until("all nodes", 120_000, () => areReady().catch(() => false), 500);
@@ -64,12 +63,6 @@ describe("a backup whose completion marker restic cannot read", function () {
     const { stdout, stderr, exitCode } = await attempt("volume backup shop_db");
     assert.equal(exitCode, 0, stderr);
     assert.match(stdout + stderr, incomplete);
-    assert.ok(existsSync(latest.dataFile));
-  });
-
-  it("is not deleted by a node of 0.7.0", async () => {
-    await restartWithoutCaches(worker, await releasedBuild("0.7.0"));
-    await save();
     assert.ok(existsSync(latest.dataFile));
   });
 
@@ -109,7 +102,7 @@ describe("a backup whose completion marker restic cannot read", function () {
   });
 
   it("is whole again when the file is", async () => {
-    await worker.restartAs(projectRoot); // Its restic has cached the corrupt file.
+    await restartWithoutCaches(worker); // Its restic has cached the corrupt file.
     writeFileSync(latest.markerFile, latest.marker);
     await shop.untilStatus(/^(?![\s\S]*unreadable)/);
     assert.ok((await shop.restored(latest.id)).equals(latest.data));

@@ -6,10 +6,11 @@ import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { postBuild } from "../../support/builds/build-client.ts";
 import { getJson, httpGet, TestCluster } from "../../support/cluster/test-cluster.ts";
-import { projectRoot, type TestDaemon } from "../../support/cluster/test-daemon.ts";
+import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { registryArgs } from "../../support/images/image-hosts.ts";
 import { buildTestImage, type TestImageOptions } from "../../support/images/test-image.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
+import { upgradeStopped } from "../../support/released/change-version.ts";
 import { releasedBuild } from "../../support/released/released-build.ts";
 import { until } from "../../support/until.ts";
 
@@ -24,7 +25,7 @@ RUN echo = plain
 COPY db/*.sql /db/
 RUN --mount=type=secret,id=token --mount=type=cache,target=/c cat /run/secrets/token >> /c/all; echo = $(cat /c/all)`;
 
-// The first manager begins with 0.4.0, and each case continues with what the previous one has left.
+// The cluster begins with 0.4.0, and each case continues with what the previous one has left.
 describe("what builds share", function () {
   this.timeout(400_000);
   let cluster: TestCluster;
@@ -54,16 +55,11 @@ describe("what builds share", function () {
   }
 
   before(async () => {
-    const old = await releasedBuild("0.4.0");
-    const builds = [old, projectRoot];
-    const prepare = async (daemon: TestDaemon) => {
-      daemon.build = builds.shift() ?? projectRoot;
-    };
     cluster = await TestCluster.create({
       managers: 2,
       images: [{}],
       daemonArgs: registryArgs,
-      prepare,
+      build: await releasedBuild("0.4.0"),
     });
     [one, two] = [cluster.first, must(cluster.managers[1], "a manager")];
     const [addr, config] = [`${one.host.ip}:5000`, join(one.host.stateDir, "registry.yml")];
@@ -73,13 +69,7 @@ describe("what builds share", function () {
     base = `${addr}/base:1`;
     staging = project(one, "staging", withSecret);
     assert.deepEqual(await printed(staging), ["plain", "staging"]);
-    await one.restartAs(projectRoot);
-    await until(
-      "the cluster",
-      120_000,
-      async () => (await staging.run("deploy --dry-run")).exitCode === 0,
-      1000,
-    );
+    await upgradeStopped(cluster);
     await until("the registry", 60_000, () =>
       httpGet(one.host, `http://${addr}/v2/`).catch(() => ""),
     );

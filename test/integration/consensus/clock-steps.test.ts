@@ -13,9 +13,9 @@ import {
   tasksOf,
 } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
-import { projectRoot } from "../../support/cluster/test-daemon.ts";
 import { webImage } from "../../support/images/web-image.ts";
 import { fakeTime } from "../../support/raft/consensus-faults.ts";
+import { upgradeStopped } from "../../support/released/change-version.ts";
 import { releasedBuild } from "../../support/released/released-build.ts";
 import { SiteClient } from "../../support/routes/sites.ts";
 import { until } from "../../support/until.ts";
@@ -168,14 +168,8 @@ describe("two managers whose clock was 40 days ahead under 0.7.0", function () {
   });
   after(() => cluster?.destroy());
 
-  it("can reset it once both are upgraded", async () => {
+  it("can reset it after the upgrade", async () => {
     const [first, second] = [cluster.first, cluster.otherManager(cluster.first)];
-    const upgrade = (daemon: TestDaemon) => daemon.restartAs(projectRoot);
-    const untilReset = (want: RegExp) =>
-      until(`the reset says ${want}`, waitMs, async () => {
-        const { stdout, stderr } = await first.skep("swarm", "reset-clock");
-        return want.test(stdout + stderr);
-      });
     setClock(first, 40);
     await until("a change with a wrong date", waitMs, async () => {
       await run(first, "network create -d overlay probe");
@@ -184,11 +178,9 @@ describe("two managers whose clock was 40 days ahead under 0.7.0", function () {
       return !isNow(Created);
     });
     setClock(first, 0);
-    await upgrade(first);
-    // Which of the two refuses depends on who is elected.
-    await untilReset(/manager h2 runs a version of Skep without|leader runs a version of Skep/);
-    await upgrade(second);
-    await untilReset(/was reset/);
+    await upgradeStopped(cluster);
+    const isReset = async () => /was reset/.test((await first.skep("swarm", "reset-clock")).stdout);
+    await until("the reset", waitMs, isReset);
     assert.ok(isNow((await getJson<{ Created: string }>(second, "/networks/probe")).Created));
   });
 });

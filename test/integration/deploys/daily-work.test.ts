@@ -10,7 +10,6 @@ import { must } from "../../../src/base/assert.ts";
 import { tryCommand } from "../../../src/base/command.ts";
 import {
   docker,
-  joinSwarm,
   nodeIdOf,
   sorted,
   TestCluster,
@@ -18,7 +17,6 @@ import {
 } from "../../support/cluster/test-cluster.ts";
 import { binaries, type TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
-import { releasedBuild } from "../../support/released/released-build.ts";
 import { until } from "../../support/until.ts";
 
 const quick = "update_config: { monitor: 100ms }";
@@ -52,18 +50,15 @@ describe("the day's work in a project's folder", function () {
   const children: ChildProcess[] = [];
 
   before(async () => {
-    const oldBuild = await releasedBuild("0.3.0");
     const daemonArgs: string[] = [];
     let prepared = 0;
     cluster = await TestCluster.create({
       managers: 1,
       workers: 1,
-      spares: 1,
       images: [{}],
       daemonArgs,
       prepare: async (daemon) => {
         prepared += 1;
-        if (prepared === 3) daemon.build = oldBuild;
         if (prepared > 1) return;
         const file = join(daemon.host.stateDir, "access");
         mkdirSync(dirname(file), { recursive: true });
@@ -290,22 +285,6 @@ describe("the day's work in a project's folder", function () {
       "two\ntwo\n",
     );
     await sh("skep volume rm share");
-  });
-
-  it("reads logs and stops tasks on a node of 0.3.0, and names it where it cannot serve", async () => {
-    const old = must(cluster.spares[0], "the old node");
-    await joinSwarm(old, "worker", cluster.first);
-    await sh(`skep service create -d --no-resolve-image --name old_a --label com.docker.stack.namespace=old \
-      --stop-signal KILL --constraint node.id==${await nodeIdOf(old)} --mount source=old_v,target=/v skep-test sh -c 'echo hi; sleep 600'`);
-    await cluster.converged("old_a", 1, { timeoutMs: 90_000 });
-    await until("its line", 60_000, async () =>
-      /^a\.1@\S+ \| hi\n$/.test(await sh("skep stack logs old")),
-    );
-    assert.match(await sh("skep volume cp old_v:/ x", 1), /upgrade it to 0\.4\.0/);
-    assert.match(await sh("skep service forward old_a :80", 1), /upgrade it to 0\.4\.0/);
-    await sh("skep stack stop old");
-    assert.deepEqual(await cluster.containersOf("old_a", [old]), []);
-    assert.match(await sh(`skep node promote ${await nodeIdOf(old)}`, 1), /stack stop/);
   });
 
   /** Runs a script in the project's folder, and resolves with all that it has printed. */

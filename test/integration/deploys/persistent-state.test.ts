@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { managedVolumeName } from "../../../src/api/syntax/managed-volume.ts";
 import type { ClusterVolumeJson } from "../../../src/api/wire/cluster-volume.ts";
 import { must } from "../../../src/base/assert.ts";
-import { getJson, skep, swarmInfo, TestCluster } from "../../support/cluster/test-cluster.ts";
-import { projectRoot } from "../../support/cluster/test-daemon.ts";
+import { getJson, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
+import { upgradeStopped } from "../../support/released/change-version.ts";
 import { releasedBuild } from "../../support/released/released-build.ts";
 import { until } from "../../support/until.ts";
 
@@ -72,29 +72,13 @@ describe("a database of 0.4.0 whose volume is mounted above its image's VOLUME",
   });
   after(async () => await cluster?.destroy());
 
-  it("is not drained away from its data", async () => {
-    const { daemon } = await container();
-    cluster.first.build = projectRoot;
-    assert.match(
-      await shop.skep(`node drain h${cluster.members.indexOf(daemon) + 1}`, 1),
-      /loses the data in the unmounted VOLUMEs of shop_db\.1.*first upgrade/,
-    );
-  });
-
   it("gets volumes for what it has written, and neither the upgrade nor a deploy restarts it", async () => {
     const { pid } = await container();
-    await Promise.all(cluster.members.map((daemon) => daemon.restartAs(projectRoot)));
+    await upgradeStopped(cluster);
     await untilVolumes(ofData, ofFile, "shop_rows");
     assert.match(await shop.skep(deploy), /No changes/);
     assert.equal((await container()).pid, pid);
     await writeAndCheck("upgraded");
-  });
-
-  it("cannot be led by 0.4.0 again, which would forget those volumes", async () => {
-    await cluster.first.restartAs(await releasedBuild("0.4.0"));
-    const { Error: refusal } = await swarmInfo(cluster.first);
-    await cluster.first.restartAs(projectRoot);
-    assert.match(refusal, /kept-state/);
   });
 
   it("hands its data, its file and its hostname to the next task", async () => {

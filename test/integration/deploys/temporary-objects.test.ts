@@ -3,9 +3,7 @@ import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { must } from "../../../src/base/assert.ts";
 import { TestCluster } from "../../support/cluster/test-cluster.ts";
-import { projectRoot } from "../../support/cluster/test-daemon.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
-import { releasedBuild } from "../../support/released/released-build.ts";
 import { until } from "../../support/until.ts";
 
 const compose = `
@@ -53,8 +51,7 @@ describe("the temporary objects of `service run --build`", function () {
   };
 
   before(async () => {
-    const build = await releasedBuild("0.7.0");
-    cluster = await TestCluster.create({ managers: 1, images: [{}], build });
+    cluster = await TestCluster.create({ managers: 1, images: [{}] });
     shop = new DeployProject(cluster.first, "shop", {
       "compose.yaml": compose,
       Dockerfile: "FROM skep-test",
@@ -67,11 +64,9 @@ describe("the temporary objects of `service run --build`", function () {
     await cluster?.destroy();
   });
 
-  it("are accepted by a leader of 0.7.0, and removed by the client", async () => {
+  it("are removed by the client", async () => {
     assert.doesNotMatch(await shop.skep("service run --build tool true"), /label/);
     assert.deepEqual(await temporaryNames(), []);
-    await cluster.first.restartAs(projectRoot);
-    await cluster.leader();
   });
 
   it("go if the client is killed, while those of a connected client and the data stay", async () => {

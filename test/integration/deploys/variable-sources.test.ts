@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { join } from "node:path";
 import { runCommand } from "../../../src/base/command.ts";
 import { TestCluster } from "../../support/cluster/test-cluster.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
+import { upgradeStopped } from "../../support/released/change-version.ts";
 import { releasedBuild } from "../../support/released/released-build.ts";
 
 const idle = `image: skep-test, command: [sh, -c, "trap exit TERM; sleep 1000 & wait"], deploy: { update_config: { monitor: 100ms } }`;
@@ -160,16 +160,20 @@ describe("the sources of variables", function () {
     assert.deepEqual(await environmentOf(owner), ["DB=live"]);
   });
 
-  it("need no question or restart for a stack that the client of 0.7.0 has deployed", async () => {
-    const skep = join(await releasedBuild("0.7.0"), "bin/skep");
+  it("need no question or restart for a stack that 0.7.0 has deployed", async () => {
+    await cluster.destroy();
+    cluster = await TestCluster.create({
+      managers: 1,
+      images: [{}],
+      build: await releasedBuild("0.7.0"),
+    });
     // 0.7.0 has no refuse-all. What only that would refuse is a warning here.
     const composeText = compose("older", "schema 1").replace("refuse-all", "refuse");
     const owner = await clone("older", composeText, "DB=live\nSIGNUPS=on\n");
-    const older = (...words: string[]) =>
-      runCommand(skep, ["-H", `unix://${cluster.first.socket}`, ...words], { cwd: owner.folder });
-    await older("env", "import", ".env");
+    await owner.skep("env import .env");
     owner.write({ ".env": "DB=dev\nDEBUG=0\n" });
-    await older("deploy");
+    await owner.skep("deploy");
+    await upgradeStopped(cluster);
     const ci = await clone("run4", composeText);
     for (const [project, shell] of [
       [ci, inCi],
@@ -180,6 +184,5 @@ describe("the sources of variables", function () {
       assert.match(output, /No changes/);
       assert.doesNotMatch(output, /WARNING/);
     }
-    assert.match((await older("deploy")).stdout, /No changes/);
   });
 });

@@ -3,12 +3,11 @@ import { spawnSync } from "node:child_process";
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
-import { tryCommand } from "../../../src/base/command.ts";
 import { skep, TestCluster } from "../../support/cluster/test-cluster.ts";
-import { binaries, projectRoot } from "../../support/cluster/test-daemon.ts";
+import { binaries } from "../../support/cluster/test-daemon.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
+import { upgradeStopped } from "../../support/released/change-version.ts";
 import { releasedBuild } from "../../support/released/released-build.ts";
-import { until } from "../../support/until.ts";
 
 const compose = `
 services:
@@ -39,8 +38,7 @@ describe("the variables of a stack that 0.4.0 has deployed", function () {
       page: "page",
     });
     await skep(cluster.first, "deploy", "-f", join(shop.folder, "compose.yaml"));
-    await Promise.all(cluster.daemons.map((daemon) => daemon.restartAs(projectRoot)));
-    await cluster.leader();
+    await upgradeStopped(cluster);
   });
   after(async () => await cluster?.destroy());
 
@@ -94,16 +92,6 @@ describe("the variables that 0.5.0 has stored", function () {
   this.timeout(400_000);
   let cluster: TestCluster;
   let shop: DeployProject;
-  const older = async (version: "0.4.0" | "0.5.0", line: string, expected = 0) => {
-    const args = ["-H", `unix://${cluster.first.socket}`, ...line.split(" ")];
-    const program = join(await releasedBuild(version), "bin/skep");
-    const { exitCode, stdout, stderr } = await tryCommand(program, args, {
-      cwd: shop.folder,
-      timeoutMs: 240_000,
-    });
-    assert.equal(exitCode, expected, stdout + stderr);
-    return stdout + stderr;
-  };
 
   before(async () => {
     cluster = await TestCluster.create({
@@ -119,38 +107,22 @@ describe("the variables that 0.5.0 has stored", function () {
       "web.env": "SIGNUPS=on",
       page: "page",
     });
-    for (const line of ["env import .env", "env set PROGRAM=sh", "deploy"])
-      await older("0.5.0", line);
+    for (const line of ["env import .env", "env set PROGRAM=sh", "deploy", "env set SIGNUPS=off"])
+      await shop.skep(line);
+    await upgradeStopped(cluster);
   });
   after(async () => await cluster?.destroy());
 
-  it("can be changed by today's client before the upgrade", async () => {
-    assert.match(await shop.skep("env import .env"), /No service changes.*until all managers run/s);
-    await shop.skep("env set SIGNUPS=off");
-    assert.match(await older("0.5.0", "deploy"), /No changes/);
-  });
-
   it("give the same specs after the upgrade, and after another import", async () => {
-    await cluster.first.restartAs(projectRoot);
-    await until(
-      "stored files",
-      60_000,
-      async () => /as its file/.test((await shop.run("env import .env --dry-run")).stdout),
-      500,
-    );
+    assert.match(await shop.skep("env import .env --dry-run"), /as its file/);
     assert.match(await shop.skep("deploy"), /No changes/);
     assert.match(await shop.skep("env import .env"), /No service changes/);
     assert.match(await shop.skep("deploy"), /No changes/);
   });
 
-  it("are not undone by older clients", async () => {
+  it("stay at a rollback to a release of 0.5.0 if the user says so in a terminal", async () => {
     shop.write({ "new.env": "PW=hunter2" });
     await shop.skep("env import new.env --as .env");
-    for (const version of ["0.4.0", "0.5.0"] as const)
-      assert.match(await older(version, "deploy", 1), /would undo .*PW.*; upgrade it/);
-  });
-
-  it("stay at a rollback to a release of 0.5.0 if the user says so in a terminal", async () => {
     const line = `${binaries.skep} -H unix://${cluster.first.socket} rollback --to 1`;
     const { stdout } = spawnSync("script", ["-qec", line, "/dev/null"], {
       cwd: shop.folder,

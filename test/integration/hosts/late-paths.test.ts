@@ -6,6 +6,7 @@ import { runCommand } from "../../../src/base/command.ts";
 import { TestCluster } from "../../support/cluster/test-cluster.ts";
 import { projectRoot } from "../../support/cluster/test-daemon.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
+import { upgradeStopped } from "../../support/released/change-version.ts";
 import { releasedBuild } from "../../support/released/released-build.ts";
 import { until } from "../../support/until.ts";
 
@@ -63,7 +64,7 @@ for (const version of ["0.5.0", undefined] as const) {
       shop = new DeployProject(cluster.first, "shop", { "compose.yaml": fileWith(mountPoint) });
       await shop.skep("deploy --resolve-image never");
       await untilStarts(disk, 1);
-      if (version) await cluster.first.restartAs(projectRoot);
+      if (version) await upgradeStopped(cluster);
     });
     after(() => cluster?.destroy());
 

@@ -18,7 +18,7 @@ import { createHosts, type TestHost, type TestNetwork } from "../../support/clus
 import { buildTestImage } from "../../support/images/test-image.ts";
 import { webImage } from "../../support/images/web-image.ts";
 import { Terminal } from "../../support/programs/terminal.ts";
-import { releasedPackage } from "../../support/released/released-build.ts";
+import { previousRelease, releasedPackage } from "../../support/released/released-build.ts";
 import { assertAllAnswered, startRequestLoad } from "../../support/routes/request-load.ts";
 import { until } from "../../support/until.ts";
 
@@ -35,7 +35,7 @@ until [ -e /run/locked ]; do sleep 0.1; done`;
 const firewall = (rule: string) =>
   `nft 'add table inet wall; add chain inet wall in { type filter hook input priority 0; }; add rule inet wall in ${rule}'`;
 
-// Each case continues with what the one before has left. The swarm begins with 0.3.0, so that it can be upgraded.
+// Each case continues with what the one before has left. The swarm begins with the previous release.
 describe("node add and node upgrade, from the npm package on a laptop without Linux's parts", function () {
   this.timeout(900_000);
   let network: TestNetwork;
@@ -90,7 +90,7 @@ describe("node add and node upgrade, from the npm package on a laptop without Li
   }
 
   before(async () => {
-    old = await releasedPackage("0.3.0");
+    old = await releasedPackage(previousRelease);
     network = await createHosts(4);
     daemons = network.hosts.map((host) => new TestDaemon(host));
     laptop = await network.addHost();
@@ -229,7 +229,7 @@ describe("node add and node upgrade, from the npm package on a laptop without Li
     await startSshHost(spare, laptop.stateDir);
     assert.match(
       await run(1, "node", "add", `ssh://root@${spare.ip}`),
-      /The swarm has Skep 0\.3\.0.*\n.*node upgrade/,
+      new RegExp(`The swarm has Skep ${previousRelease}.*\\n.*node upgrade`),
     );
   });
 
@@ -269,7 +269,10 @@ describe("node add and node upgrade, from the npm package on a laptop without Li
     assertAllAnswered(await load.stop());
 
     assert.equal(stopped.match(/\w+(?= is back with)/g)?.[2], leader);
-    assert.match(stopped, /^h4 +worker +0\.3\.0 +ready\n\nThe upgrade has stopped\.$/m);
+    assert.match(
+      stopped,
+      new RegExp(`^h4 +worker +${previousRelease} +ready\\n\\nThe upgrade has stopped\\.$`, "m"),
+    );
     // Before its error, the command may say that it has gone to another manager while its own restarted.
     assert.match(stopped, /^10\.77\.0\.4: apt has failed/m);
     assert.deepEqual(finished.match(/\w+ is back with .*/g), [`h4 is back with ${skepVersion}`]);

@@ -13,7 +13,6 @@ import {
 } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { webImage } from "../../support/images/web-image.ts";
-import { releasedBuild } from "../../support/released/released-build.ts";
 import {
   assertAllAnswered,
   type LoadResult,
@@ -105,12 +104,6 @@ describe("a node that is taken out of service", function () {
       await serveOnBothNodes("worker");
       await underLoad([publishedPortAt(second)], () => leave(skep, first, "--force"));
       await leave(skep, second);
-    });
-
-    it("loses no request under a leader of 0.6.0", async () => {
-      await first.restartAs(await releasedBuild("0.6.0"));
-      await serveOnBothNodes("worker");
-      await underLoad([publishedPortAt(first)], () => leave(skep, second));
     });
 
     it("ends soon when it is cut off from the leader", async () => {

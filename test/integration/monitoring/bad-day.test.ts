@@ -15,11 +15,10 @@ import { join } from "node:path";
 import type { ClusterVolumeJson } from "../../../src/api/wire/cluster-volume.ts";
 import { must } from "../../../src/base/assert.ts";
 import { runCommand, tryCommand } from "../../../src/base/command.ts";
-import { failed, getJson, joinSwarm } from "../../support/cluster/test-cluster.ts";
+import { failed, getJson } from "../../support/cluster/test-cluster.ts";
 import { binaries, TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { buildTestImage } from "../../support/images/test-image.ts";
-import { releasedBuild } from "../../support/released/released-build.ts";
 import { until } from "../../support/until.ts";
 
 const rights = {
@@ -82,7 +81,7 @@ describe("the commands for a bad day, by users with roles", function () {
   let largePacks: string[] = [];
 
   before(async () => {
-    network = await createHosts(2);
+    network = await createHosts(1);
     const host = must(network.hosts[0], "a host");
     folder = host.stateDir;
     const access = Object.entries(rights)
@@ -252,32 +251,5 @@ volumes: { shop_data: { external: true } }`,
     await run("ci", "volume restore --alone shop_data");
     assert.equal(textOf(inVolume("shop_data", "up/[ä]*/note")), "first");
     assert.equal((await volume("shop_data"))?.Labels["com.docker.stack.namespace"], "shop");
-  });
-
-  it("name a node of 0.3.0 that cannot do its part", async () => {
-    const old = new TestDaemon(must(network.hosts[1], "a second host"));
-    await old.restartAs(await releasedBuild("0.3.0"));
-    await joinSwarm(old, "worker", daemon);
-    await soon("ci", "volume move shop_wal h2");
-    await refused("ci", "volume verify shop_wal", /node h2 must be upgraded to Skep 0.4.0/);
-    await refused(
-      "ci",
-      "volume restore --alone shop_data --into shop_wal",
-      /node h2 must be upgraded to Skep 0.4.0/,
-    );
-    assert.match(
-      failed(
-        "restore",
-        await tryCommand(binaries.skep, [
-          "-H",
-          `unix://${old.socket}`,
-          "volume",
-          "restore",
-          "shop_data",
-          "--into=x",
-        ]),
-      ),
-      /needs Skep 0.4.0/,
-    );
   });
 });

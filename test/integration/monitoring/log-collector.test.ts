@@ -14,9 +14,8 @@ import {
   TestCluster,
   tasksOf,
 } from "../../support/cluster/test-cluster.ts";
-import { projectRoot, type TestDaemon } from "../../support/cluster/test-daemon.ts";
+import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { type SyslogRecord, TestRsyslog } from "../../support/programs/rsyslog.ts";
-import { releasedBuild } from "../../support/released/released-build.ts";
 import { until } from "../../support/until.ts";
 
 const waitMs = 90_000;
@@ -69,13 +68,7 @@ describe("the swarm's collector of logs, with rsyslogd", function () {
   const logsOf = (service: string) => skep(manager, "service", "logs", "--raw", service);
 
   before(async () => {
-    const old = await releasedBuild("0.4.0");
-    let count = 0;
-    const prepare = async (daemon: TestDaemon) => {
-      count += 1;
-      if (count === 2) daemon.build = old;
-    };
-    cluster = await TestCluster.create({ managers: 1, spares: 1, images: [scriptImage], prepare });
+    cluster = await TestCluster.create({ managers: 1, spares: 1, images: [scriptImage] });
     [manager, worker] = [cluster.first, must(cluster.spares[0], "the spare")];
     rsyslog = new TestRsyslog(worker.host);
     await rsyslog.start();
@@ -185,10 +178,8 @@ describe("the swarm's collector of logs, with rsyslogd", function () {
     await until("a confirmed batch", waitMs, () => progress() !== before);
   });
 
-  it("gets the logs of a node that joins later, as soon as that is upgraded", async () => {
+  it("gets the logs of a node that joins later", async () => {
     await joinSwarm(worker, "worker", manager);
-    await problem(/^the collector gets no logs of node h2: upgrade/);
-    await worker.restartAs(projectRoot);
     await arrival({ node: "h2", service: "shop_count" });
     await problem(/^$/);
   });
@@ -238,17 +229,5 @@ describe("the swarm's collector of logs, with rsyslogd", function () {
     await set("off");
     await until("the end of the files", waitMs, () => !files.some(existsSync));
     await problem(/^$/);
-  });
-
-  it("warns of an older worker when it is set", async () => {
-    await skep(worker, "swarm", "leave");
-    await worker.restartAs(await releasedBuild("0.4.0"));
-    await joinSwarm(worker, "worker", manager);
-    const { stderr } = await manager.skep(
-      "swarm",
-      "update",
-      "--log-collector=tcp://127.0.0.1:5141",
-    );
-    assert.match(stderr, /node h2 sends no logs to the collector until it is upgraded/);
   });
 });

@@ -22,7 +22,7 @@ import {
   startRouter,
   writePeerImage,
 } from "../../support/networks/ipv6-only-hosts.ts";
-import { releasedBuild } from "../../support/released/released-build.ts";
+import { previousRelease, releasedBuild } from "../../support/released/released-build.ts";
 import { until } from "../../support/until.ts";
 
 const remotePage = `[${remoteAddress}]/cgi-bin/peer`;
@@ -33,7 +33,8 @@ describe("integration: containers on a host with only IPv6", function () {
   let network: TestNetwork;
   let router: TestHost;
   let daemon: TestDaemon;
-  let released: string;
+  let withoutOutbound: string;
+  let previous: string;
   /** The host's address in brackets. */
   let node: string;
   /** Process ids by container name. A task has the name of its service. */
@@ -41,8 +42,11 @@ describe("integration: containers on a host with only IPv6", function () {
   const pidOf = (name: string) => must(pids.get(name), name);
 
   before(async function () {
-    this.timeout(900_000); // The released version may have to be built first.
-    released = await releasedBuild("0.7.0");
+    this.timeout(900_000); // The released versions may have to be built first.
+    [withoutOutbound, previous] = [
+      await releasedBuild("0.7.0"),
+      await releasedBuild(previousRelease),
+    ];
     network = await createHosts(2);
     router = must(network.hosts[1], "a second host");
     await startRouter(router);
@@ -58,7 +62,7 @@ describe("integration: containers on a host with only IPv6", function () {
   it("connects the containers of 0.7.0 at the upgrade, and keeps the route from router advertisements", async () => {
     await shell(daemon.host, "ip route del ::/0");
     await learnsRoute(1400);
-    daemon.build = released;
+    daemon.build = withoutOutbound;
     await daemon.start();
     await skep(daemon, "image", "load", "-i", await writePeerImage(daemon.host));
     await skep(daemon, "swarm", "init");
@@ -212,10 +216,10 @@ print(receiver.recvfrom(99)[1][1] < 1024)`;
     await answers((await inspect(daemon, "vpn")).State.Pid, remotePage, node);
   });
 
-  it("keeps containers connected without a daemon, and their ports published after a downgrade", async () => {
+  it("keeps containers connected without a daemon, and their ports published under the previous release", async () => {
     await daemon.stop();
     await answers(pidOf("old"), remotePage, node);
-    await daemon.restartAs(released);
+    await daemon.restartAs(previous);
     await answers(router, `${node}:8080`, "old");
     await answers(router, `${node}:8081`, "old-task");
     assert.equal((await inspect(daemon, "old")).State.Pid, pidOf("old"));

@@ -5,7 +5,6 @@ import { must } from "../../../src/base/assert.ts";
 import { aCertificateFile, anAuthority } from "../../support/certificates/test-chains.ts";
 import { getJson, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
-import { releasedBuild } from "../../support/released/released-build.ts";
 import { SiteClient } from "../../support/routes/sites.ts";
 import { until } from "../../support/until.ts";
 
@@ -187,29 +186,5 @@ describe("the change guard", function () {
     for (const line of ["user rm ann", "user update ann read"])
       await decline(line, /last admin, user ann/);
     await warnsOnce("user rm ann", /last admin, user ann/);
-  });
-});
-
-describe("guarded commands with a manager of 0.6.0", function () {
-  this.timeout(400_000);
-  let cluster: TestCluster;
-  after(async () => await cluster?.destroy());
-
-  it("work as before", async () => {
-    cluster = await TestCluster.create({
-      managers: 1,
-      images: [{}],
-      build: await releasedBuild("0.6.0"),
-    });
-    const shop = new DeployProject(cluster.first, "shop", files);
-    await shop.skep(deploy);
-    assert.match(await shop.skep(block), /loses login=shop_staff/);
-    for (const line of [
-      "secret update shop_tls leaf.pem",
-      stackDeploy,
-      "stop -d --on-undo refuse",
-      "service rm shop_web",
-    ])
-      await shop.skep(line);
   });
 });

@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
-import { join } from "node:path";
 import { routesIn } from "../../../src/api/syntax/service-labels.ts";
 import type { ServiceJson } from "../../../src/api/wire/service.ts";
 import { must } from "../../../src/base/assert.ts";
-import { getJson, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
-import { projectRoot } from "../../support/cluster/test-daemon.ts";
+import { getJson, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
+import { upgradeStopped } from "../../support/released/change-version.ts";
 import { releasedBuild } from "../../support/released/released-build.ts";
 import { SiteClient } from "../../support/routes/sites.ts";
 
@@ -71,11 +70,16 @@ describe("mistyped routes", function () {
     assert.equal(await routesOf(shop), "staging.test:80");
   });
 
-  it("leave variables and rollbacks working for a stack that an older client has deployed", async () => {
+  it("leave variables and rollbacks working for a stack that 0.7.0 has deployed", async () => {
+    await cluster.destroy();
+    cluster = await TestCluster.create({
+      managers: 1,
+      images: [{}],
+      build: await releasedBuild("0.7.0"),
+    });
     const old = new DeployProject(cluster.first, "old", files("[old.test:80,login=staff]"));
-    cluster.first.build = await releasedBuild("0.7.0");
-    await skep(cluster.first, ...deploy.split(" "), "-f", join(old.folder, "compose.yaml"));
-    cluster.first.build = projectRoot;
+    await old.skep(deploy);
+    await upgradeStopped(cluster);
     await old.skep(deploy, 1);
     assert.match(await old.skep("env set COLOUR=blue"), /still ignored: .*login=staff/);
     assert.equal(await routesOf(old), "old.test:80");

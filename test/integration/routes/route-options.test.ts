@@ -1,12 +1,10 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { must } from "../../../src/base/assert.ts";
 import { sendHaproxyCommand } from "../../../src/platform/worker/proxy/haproxy/send-command.ts";
-import { failed, getJson, joinSwarm, TestCluster } from "../../support/cluster/test-cluster.ts";
+import { failed, getJson, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { proxyFolderOf, type TestHost } from "../../support/cluster/test-hosts.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
-import { releasedBuild } from "../../support/released/released-build.ts";
 import { SiteClient } from "../../support/routes/sites.ts";
 import { until } from "../../support/until.ts";
 
@@ -51,7 +49,7 @@ describe("the options of routes", function () {
   let client: SiteClient;
 
   before(async () => {
-    cluster = await TestCluster.create({ managers: 1, spares: 1, images: [{}] });
+    cluster = await TestCluster.create({ managers: 1, images: [{}] });
     await cluster.heartbeatEvery("60s");
     outside = await cluster.network.addHost();
     client = new SiteClient(outside, cluster.first);
@@ -204,29 +202,6 @@ describe("the options of routes", function () {
     await client.until("https://few.test/", 403);
     assert.match(await project.skep("route ls"), /^few.test .* deny=\S+\/32,rate=3\/h$/m);
     assert.deepEqual(await taskIds(), before);
-  });
-
-  it("lets a node of 0.3.0 serve no site without its login", async () => {
-    const old = must(cluster.spares[0], "a host");
-    await old.restartAs(await releasedBuild("0.3.0"));
-    await joinSwarm(old, "worker", cluster.first);
-    const visitor = new SiteClient(outside, old);
-    await visitor.until("https://shop.test/");
-    for (const name of ["staging.test", "shop.test/ADMIN", "shop.test/api/v1", "other.test"]) {
-      assert.equal((await visitor.visit(`https://${name}`)).status, 403, name);
-    }
-    const { stdout, stderr } = await project.run("route ls");
-    assert.match(stdout, /^other.test .* MAINTENANCE/m);
-    assert.match(stderr, /routes on h2: .* answers 403 in place of a login/);
-  });
-
-  it("lets a node of 0.4.0 serve no site without its deny", async () => {
-    const old = must(cluster.spares[0], "a host");
-    await old.restartAs(await releasedBuild("0.4.0"));
-    const visitor = new SiteClient(outside, old);
-    await visitor.until("https://staging.test/", 401);
-    assert.equal((await visitor.visit("https://few.test/")).status, 403);
-    assert.match((await project.run("route ls")).stderr, /routes on h2: .* a route with deny/);
   });
 
   it("shows the user's page while no task serves", async () => {

@@ -3,8 +3,7 @@ import type { ClusterMetricsJson } from "../../../src/api/wire/metrics.ts";
 import type { RouteTopJson } from "../../../src/api/wire/route.ts";
 import { must } from "../../../src/base/assert.ts";
 import { getJson, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
-import { projectRoot, type TestDaemon } from "../../support/cluster/test-daemon.ts";
-import { releasedBuild } from "../../support/released/released-build.ts";
+import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { SiteClient } from "../../support/routes/sites.ts";
 import { statusImage } from "../../support/routes/status-image.ts";
 import { until } from "../../support/until.ts";
@@ -27,12 +26,9 @@ describe("the requests of single routes", function () {
   const problems = async () => JSON.stringify(await getJson(node, "/swarm/problems"));
 
   before(async () => {
-    const build = await releasedBuild("0.4.0");
-    cluster = await TestCluster.create({ managers: 1, workers: 1, images: [image], build });
+    cluster = await TestCluster.create({ managers: 1, workers: 1, images: [image] });
     [node, worker] = [cluster.first, must(cluster.workers[0], "the worker")];
     await cluster.heartbeatEvery("60s");
-    await node.restartAs(projectRoot);
-    await until("the leader", waitMs, () => problems().catch(() => ""), 250);
     clients = [new SiteClient(worker.host, node), new SiteClient(node.host, worker)];
     const routes = ["shop.test:80", "shop.test/report:80,slow=500ms", "other.test:80"];
     const flags = routes.map((route) => `--route=${route},http=serve`);
@@ -49,17 +45,10 @@ describe("the requests of single routes", function () {
     await cluster?.destroy();
   });
 
-  it("are missing from a node of 0.4.0, which is named", async () => {
-    const { stderr } = await node.skep("route", "top", "web");
-    assert.match(stderr, /requests at node h2 are missing, because it runs an older version/);
-    assert.match(await problems(), /routes on h2: .* does not measure its requests for slow=/);
-  });
-
   it("are added up over all nodes", async () => {
-    await worker.restartAs(projectRoot);
     const topOf = (name: string) => getJson<RouteTopJson>(node, `/routes/top?name=${name}`);
     await until(
-      "the worker's new proxy",
+      "the worker's requests",
       waitMs,
       async () => {
         await clients[1]?.visit("http://other.test/").catch(() => {});

@@ -4,15 +4,8 @@ import { once } from "node:events";
 import { get } from "node:http";
 import { must } from "../../../src/base/assert.ts";
 import { searchesMax } from "../../../src/runtime/logs/search/log-searches.ts";
-import {
-  failed,
-  joinSwarm,
-  skep,
-  swarmInfo,
-  TestCluster,
-} from "../../support/cluster/test-cluster.ts";
-import { binaries, projectRoot, type TestDaemon } from "../../support/cluster/test-daemon.ts";
-import { releasedBuild } from "../../support/released/released-build.ts";
+import { failed, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
+import { binaries, type TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { until } from "../../support/until.ts";
 
 const script = String.raw`seq 3000 | sed 's/^/Line /'; printf 'odd \033]0;title\007 \377\n'; sleep 1; echo last; exec sleep 1000`;
@@ -36,11 +29,9 @@ describe("searches of logs", function () {
 
   before(async () => {
     const images = [{ tag: "talker:1", cmd: ["sh", "-c", script] }];
-    cluster = await TestCluster.create({ managers: 1, spares: 1, images });
-    other = must(cluster.spares[0], "h2");
+    cluster = await TestCluster.create({ managers: 1, workers: 1, images });
+    other = must(cluster.workers[0], "h2");
     await cluster.heartbeatEvery("60s");
-    await other.restartAs(await releasedBuild("0.4.0"));
-    await joinSwarm(other, "manager", cluster.first);
     const flags =
       "-d --name shop_web --mode global --stop-grace-period 0s --label com.docker.stack.namespace=shop";
     await skep(cluster.first, "service", "create", ...flags.split(" "), "talker:1");
@@ -52,22 +43,6 @@ describe("searches of logs", function () {
 
   after(() => cluster?.destroy());
 
-  it("refuses while a manager runs 0.4.0", async () => {
-    assert.match(failed("grep", await run(...ofStack, "--grep=x")), /manager h2 runs a version/);
-    const atOld = await run("-H", `unix://${other.socket}`, ...ofService, "--grep=x");
-    assert.match(failed("grep", atOld), /this daemon cannot search logs/);
-  });
-
-  it("names a worker of 0.4.0, and searches the others", async () => {
-    await skep(cluster.first, "node", "demote", "h2");
-    await until("the demotion", waitMs, async () => !(await swarmInfo(other)).ControlAvailable);
-    const { stdout, exitCode } = await until("the worker's session", waitMs, async () => {
-      const result = await run(...ofService, "--raw", "--grep=last");
-      return /needs Skep 0.5.0 or later for --grep \(host h2\)/.test(result.stderr) && result;
-    });
-    assert.deepEqual([stdout, exitCode], ["last\n", 1]);
-  });
-
   it("names a node that is away, also while it follows", async () => {
     await other.stop();
     const { stdout, stderr } = await run(
@@ -78,7 +53,7 @@ describe("searches of logs", function () {
     );
     assert.match(stdout, /^\S+@h1 +\| last\n$/);
     assert.match(stderr, /is not available \(host h2\)/);
-    await other.restartAs(projectRoot);
+    await other.start();
     await until("h2", waitMs, async () => (await run(...ofService, "--grep=last")).exitCode === 0);
   });
 

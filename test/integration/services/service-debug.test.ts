@@ -11,7 +11,6 @@ import { skep, type TaskContainer, TestCluster } from "../../support/cluster/tes
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { tempFolder } from "../../support/folders.ts";
 import { buildTestImage, packImage, packTar } from "../../support/images/test-image.ts";
-import { releasedBuild } from "../../support/released/released-build.ts";
 import { until } from "../../support/until.ts";
 
 const waitMs = 60_000;
@@ -226,13 +225,5 @@ describe("skep service debug, from a manager to a worker", function () {
     assert.equal(await text(client.stderr), "The task has ended.\n");
     assert.equal((await exited)[0], 137);
     await assertNothingLeft(supervisor);
-  });
-
-  it("is refused for a node of 0.4.0", async () => {
-    await worker.restartAs(await releasedBuild("0.4.0"));
-    await until("its version", waitMs, async () => /skep\.0\.4\.0/.test(await run("node ls")));
-    const { stderr, exitCode } = await debug("web true");
-    assert.match(stderr, /without service debug: upgrade it to 0\.5\.0/);
-    assert.equal(exitCode, 125);
   });
 });

@@ -10,7 +10,8 @@ import {
   type Content,
   StorageCluster,
 } from "../../support/data-scenarios/storage/storage-cluster.ts";
-import { releasedBuild } from "../../support/released/released-build.ts";
+import { changeVersion, upgradeStopped } from "../../support/released/change-version.ts";
+import { previousRelease, releasedBuild } from "../../support/released/released-build.ts";
 import { until } from "../../support/until.ts";
 import { nameOf } from "../../support/volumes/backup-cluster.ts";
 import { canMount } from "../../support/volumes/loop-file-system.ts";
@@ -60,11 +61,11 @@ for (const version of ["0.6.0", "0.7.0"] as const) {
     });
     after(() => storage?.cluster.destroy());
 
-    it("are listed as before after an upgrade of the manager, which has the volume", async () => {
+    it("are listed as before after the upgrade", async () => {
       const backups = await storage.backups();
       await h1.stop("SIGKILL"); // On SIGTERM it would remove its placeholders.
       assert.equal(hasOldPlaceholders(), version === "0.7.0");
-      await h1.restartAs(projectRoot);
+      await upgradeStopped(storage.cluster);
       await storage.settle();
       assert.deepEqual(await storage.backups(), backups);
       assert.deepEqual(await untilStaleCopies(2), oldCopies);
@@ -76,36 +77,31 @@ for (const version of ["0.6.0", "0.7.0"] as const) {
       await until("no placeholders", 60_000, () => !hasOldPlaceholders());
     });
 
-    it("restore on an upgraded node", async () => {
+    it("can be restored", async () => {
       for (const [index, { id, content }] of [held, ...old.slice(1)].entries()) {
         await run(`volume restore data --at ${id} --into check${index} --node h1`);
         assertContent(storage.content(h1, `check${index}`), content, `backup ${id} differs`);
       }
     });
 
-    it("are followed by backups that an old node restores, and that the leader expires for it", async () => {
+    it(`are followed by backups that a node of ${previousRelease} restores and expires`, async () => {
+      await changeVersion(storage.cluster, h3, await releasedBuild(previousRelease));
       const secondNew = await backUp();
       for (const [index, { id, content }] of [firstNew, secondNew].entries()) {
         await run(`volume restore data --at ${id} --into new${index} --node h3`);
         assertContent(storage.content(h3, `new${index}`), content, `backup ${id} differs`);
       }
       await run("volume move data h3");
-      // The old node could delete a backup after an incomplete listing, so the leader applies the policy itself.
       const ofOldNode = await backUp();
-      const hasExpired = async () => (await storage.backups()).length === 4;
-      await until("the leader's expiry", 180_000, hasExpired, 2_000);
       await assertOnly([held, firstNew, secondNew, ofOldNode], []);
-      await h3.restartAs(projectRoot);
+      await changeVersion(storage.cluster, h3, projectRoot);
       await storage.settle();
       await assertOnly([held, secondNew, ofOldNode, await backUp()], [...old, firstNew]);
     });
 
-    it("can be put into another volume once their node is upgraded", async () => {
-      await h2.restartAs(projectRoot);
+    it("can be put into another volume", async () => {
       const copy = oldCopies.find(({ ExpiresAt }) => ExpiresAt !== undefined);
-      const line = `volume restore data --copy ${copy?.ID} --into second --node h1`;
-      // The leader refuses until it has learned of the node's new version.
-      await until(line, 60_000, async () => (await storage.skep(line)).isOk, 2_000);
+      await run(`volume restore data --copy ${copy?.ID} --into second --node h1`);
       assertContent(storage.content(h1, "second"), moved, "the stale copy differs");
     });
 

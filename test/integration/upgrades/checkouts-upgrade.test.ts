@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { runCommand } from "../../../src/base/command.ts";
 import { TestCluster } from "../../support/cluster/test-cluster.ts";
-import { projectRoot } from "../../support/cluster/test-daemon.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
+import { upgradeStopped } from "../../support/released/change-version.ts";
 import { releasedBuild } from "../../support/released/released-build.ts";
 
 describe("a stack that 0.4.0 has deployed from a checkout with the umask 002", function () {
@@ -27,8 +27,7 @@ describe("a stack that 0.4.0 has deployed from a checkout with the umask 002", f
       git -c user.name=t -c user.email=t@example.com commit -qm first; git clone -q . ../fresh
       ${join(build, "bin/skep")} -H unix://${cluster.first.socket} deploy`;
     await runCommand("sh", ["-ec", script], { cwd: own.folder, timeoutMs: 240_000 });
-    assert.match(await own.skep("deploy"), /No changes/);
-    await cluster.first.restartAs(projectRoot);
+    await upgradeStopped(cluster);
     await cluster.converged("own_app", 1);
     assert.match(await own.skep("deploy"), /No changes/);
     const fresh = new DeployProject(cluster.first, "fresh", {});

@@ -3,7 +3,8 @@ import { projectRoot } from "../../support/cluster/test-daemon.ts";
 import { RealDriver } from "../../support/data-scenarios/real-driver.ts";
 import { ScenarioRunner } from "../../support/data-scenarios/runner.ts";
 import type { Step } from "../../support/data-scenarios/step.ts";
-import { releasedBuild } from "../../support/released/released-build.ts";
+import { changeVersion, upgradeStopped } from "../../support/released/change-version.ts";
+import { previousRelease, releasedBuild } from "../../support/released/released-build.ts";
 
 const files = { "/app/app.conf": "./app.conf" };
 
@@ -38,7 +39,7 @@ const withNewVersion: Step[] = [
   { edits: [], keepsAll: true },
 ];
 
-for (const version of ["0.5.0", "0.6.0"] as const) {
+for (const version of ["0.5.0", "0.6.0", previousRelease] as const) {
   describe(`a cluster of ${version} with each kind of data`, function () {
     this.timeout(1_200_000);
     let driver: RealDriver;
@@ -48,7 +49,7 @@ for (const version of ["0.5.0", "0.6.0"] as const) {
     });
     after(() => driver?.cluster.destroy());
 
-    it("is upgraded node by node without a restart of a task, and keeps every marker", async () => {
+    it("is upgraded without a restart of a task, and keeps every marker", async () => {
       const runner = new ScenarioRunner(driver);
       const run = async (steps: readonly Step[]) => {
         const { failure, transcript } = await runner.run(steps);
@@ -59,8 +60,13 @@ for (const version of ["0.5.0", "0.6.0"] as const) {
       await run(withOldVersion);
       runner.toleratesFalseAlarms = false;
       const before = await running();
-      for (const daemon of driver.workers.toSpliced(1, 0, driver.manager)) {
-        await daemon.restartAs(projectRoot);
+      if (version === previousRelease) {
+        for (const daemon of driver.workers.toSpliced(1, 0, driver.manager)) {
+          await changeVersion(driver.cluster, daemon, projectRoot);
+          await run([{ edits: [], keepsAll: true }]);
+        }
+      } else {
+        await upgradeStopped(driver.cluster);
         await run([{ edits: [], keepsAll: true }]);
       }
       assert.deepEqual([before.size, await running()], [5, before]);

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { operator } from "../../support/cluster/operator.ts";
 import { TestCluster, tasksOf } from "../../support/cluster/test-cluster.ts";
-import { projectRoot } from "../../support/cluster/test-daemon.ts";
 import type { TestImageOptions } from "../../support/images/test-image.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
+import { upgradeStopped } from "../../support/released/change-version.ts";
 import { releasedBuild } from "../../support/released/released-build.ts";
 import { until } from "../../support/until.ts";
 
@@ -89,11 +89,7 @@ describe("databases that 0.6.0 has stored", function () {
       "update -d --env-add VERSION=2 --constraint-add node.labels.ready==1 NAME",
     );
     await userOf("begun").reaches("updating");
-    for (const daemon of cluster.daemons) await daemon.restartAs(projectRoot);
-    await until("the upgraded nodes", 60_000, async () => {
-      const { stdout } = await cluster.first.skep("node", "ls", "--format", "{{.Status}}");
-      return stdout === "Ready\nReady\n";
-    });
+    await upgradeStopped(cluster);
   });
   after(async () => await cluster?.destroy());
 

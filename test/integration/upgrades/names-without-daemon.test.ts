@@ -11,7 +11,8 @@ import { application, database } from "../../support/networks/lookup-site.ts";
 import { withNameServer } from "../../support/networks/name-server.ts";
 import { resolverProcesses } from "../../support/networks/resolver-processes.ts";
 import { runSleeper } from "../../support/networks/run-sleeper.ts";
-import { releasedBuild } from "../../support/released/released-build.ts";
+import { upgradeStopped } from "../../support/released/change-version.ts";
+import { previousRelease, releasedBuild } from "../../support/released/released-build.ts";
 import { assertAllAnswered, startRequestLoad } from "../../support/routes/request-load.ts";
 import { until } from "../../support/until.ts";
 
@@ -21,17 +22,15 @@ describe("names without a daemon, in a cluster that began with 0.6.0", function 
   this.timeout(400_000);
   let cluster: TestCluster;
   let worker: TestDaemon;
-  let oldBuild = "";
   /** The containers that ask. */
   let pids: number[];
 
   before(async () => {
-    oldBuild = await releasedBuild("0.6.0");
     cluster = await TestCluster.create({
       managers: 1,
       workers: 1,
       images: [scriptImage],
-      build: oldBuild,
+      build: await releasedBuild("0.6.0"),
       daemonArgs: ["--dns=127.0.0.1"],
     });
     worker = must(cluster.workers[0], "the worker");
@@ -44,7 +43,7 @@ describe("names without a daemon, in a cluster that began with 0.6.0", function 
   after(() => cluster?.destroy());
 
   it("answers the queries that have waited during the upgrade", async () => {
-    await withLookups({ pids, names: ["db"], timeoutMs: waitMs }, () => restartAll(projectRoot));
+    await withLookups({ pids, names: ["db"], timeoutMs: waitMs }, () => upgradeStopped(cluster));
     await create("ready", database);
     pids.push(await runSleeper(worker, "standalone", "back"));
   });
@@ -90,10 +89,11 @@ describe("names without a daemon, in a cluster that began with 0.6.0", function 
     assert.equal(processes().length, 4);
   });
 
-  it("resolves old and new names after a downgrade, and after another upgrade", async () => {
-    await restartAll(oldBuild);
+  it(`resolves all names after a return to ${previousRelease}, and after another upgrade`, async () => {
+    await restartAll(await releasedBuild(previousRelease));
     await create("later", database, "--mode=global");
-    await withLookups({ pids, names: ["db", "later"] }, noResolvers);
+    for (const pid of pids)
+      for (const name of ["db", "later"]) await until(name, waitMs, () => lookUpOnce(pid, name));
     await restartAll(projectRoot);
     await create("latest", database, "--mode=global");
     await worker.stop();
@@ -106,15 +106,11 @@ describe("names without a daemon, in a cluster that began with 0.6.0", function 
     await worker.api("DELETE", "/containers/standalone?force=1");
     for (const daemon of cluster.members.toReversed())
       await skep(daemon, "swarm", "leave", "--force");
-    await noResolvers();
+    await until("no resolver", waitMs, async () => processes().length === 0, 500);
   });
 
   function processes(): number[] {
     return cluster.members.flatMap((daemon) => resolverProcesses(daemon).all);
-  }
-
-  function noResolvers(): Promise<unknown> {
-    return until("no resolver", waitMs, async () => processes().length === 0, 500);
   }
 
   async function restartAll(build: string): Promise<void> {

@@ -1,12 +1,8 @@
 import assert from "node:assert/strict";
-import { join } from "node:path";
-import { must } from "../../../src/base/assert.ts";
-import { runCommand } from "../../../src/base/command.ts";
 import { skep, TestCluster } from "../../support/cluster/test-cluster.ts";
-import { projectRoot } from "../../support/cluster/test-daemon.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
+import { upgradeStopped } from "../../support/released/change-version.ts";
 import { releasedBuild } from "../../support/released/released-build.ts";
-import { until } from "../../support/until.ts";
 
 const compose = (volumes: string, choices = "") => `
 services:
@@ -37,35 +33,10 @@ describe("the folders of projects in a cluster that comes from 0.3.0", function 
       "data/PG_VERSION": "17",
       "a.conf": "a",
     });
-    const args = ["-H", `unix://${cluster.first.socket}`, ...deploy.split(" ")];
-    await runCommand(join(build, "bin/skep"), args, { cwd: old.folder, timeoutMs: 240_000 });
+    await old.skep(deploy);
+    await upgradeStopped(cluster);
   });
   after(async () => await cluster?.destroy());
-
-  it("refuses new ones until the nodes are upgraded", async () => {
-    const fresh = new DeployProject(cluster.first, "fresh", {
-      "compose.yaml": compose("./data:/data"),
-    });
-    const untilSaid = (text: RegExp) =>
-      until(
-        String(text),
-        120_000,
-        async () => {
-          const { stdout, stderr } = await fresh.run(`${deploy} --dry-run`);
-          return text.test(stdout + stderr);
-        },
-        1_000,
-      );
-    assert.match(
-      await fresh.skep(deploy, 1),
-      /mount \.\/data: the manager .* upgrade the nodes to 0\.4\.0/,
-    );
-    assert.match(await old.skep(deploy), /No changes/);
-    await cluster.first.restartAs(projectRoot);
-    await untilSaid(/mount \.\/data: .*node h2 runs a version of Skep without files and folders/);
-    await must(cluster.workers[0], "the worker").restartAs(projectRoot);
-    await untilSaid(/mount \.\/data: the volume fresh_data/);
-  });
 
   it("keeps the bind mounts that run, also from another checkout", async () => {
     const elsewhere = new DeployProject(cluster.first, "elsewhere", {

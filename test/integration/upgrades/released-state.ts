@@ -10,7 +10,12 @@ import { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { writeFiles } from "../../support/folders.ts";
 import { buildTestImage } from "../../support/images/test-image.ts";
-import { checkArchive, checkRestoreIsPlanned, epochsOf, leasedVolumes } from "../../support/released/released-archive.ts";
+import {
+  checkArchive,
+  checkRestoreIsPlanned,
+  epochsOf,
+  leasesOf,
+} from "../../support/released/released-archive.ts";
 import {
   checkDepot,
   checkResolverState,
@@ -56,7 +61,8 @@ export function describeReleasedState(version: string): void {
   describe(`the state of version ${version}`, function () {
     this.timeout(300_000);
     const folder = join(releasedFolder, version);
-    const { isFirst, hasSite, hasWiki, hasLedger, hasForum, hasDepot, hasArchive } = contentOf(version);
+    const { isFirst, hasSite, hasWiki, hasLedger, hasForum, hasDepot, hasArchive } =
+      contentOf(version);
     const repository = join(folder, "repository.tar.xz");
     /** Gives a daemon its own view of the folder in which the state expects the repository. */
     let prefix: string[] = [];
@@ -117,12 +123,15 @@ export function describeReleasedState(version: string): void {
         const manager = await unpack(must(network.hosts[0], "a host"), "manager");
         const worker = await unpack(must(network.hosts[1], "a host"), "worker");
         const epochs = epochsOf(manager);
-        assert.deepEqual(leasedVolumes(worker), ["archive_rows"]);
+        const leased = () => leasesOf(worker).map(({ name }) => name);
+        assert.deepEqual(leased(), ["archive_rows"]);
         await Promise.all([manager.start(prefix), worker.start(prefix)]);
         await untilBothReady(manager);
         assert.deepEqual(epochsOf(manager).slice(0, -1), epochs);
         await checkArchive(manager);
-        assert.deepEqual(leasedVolumes(worker), ["archive_rows"]);
+        await until("a lease of the restored copy", 60_000, () =>
+          leased().includes("archive_rows"),
+        );
       });
 
       it("plans the restore of its database if the worker stays off", async () => {
@@ -248,7 +257,8 @@ function moveRecords(data: string): void {
 }
 
 async function checkCluster(manager: TestDaemon, version: string): Promise<void> {
-  const { isFirst, hasSite, hasWiki, hasLedger, hasForum, hasDepot, hasArchive } = contentOf(version);
+  const { isFirst, hasSite, hasWiki, hasLedger, hasForum, hasDepot, hasArchive } =
+    contentOf(version);
   const list = async (...args: string[]) =>
     (await skep(manager, ...args)).trim().split("\n").sort();
   assert.deepEqual(await list("service", "ls", "--format", "{{.Name}} {{.Mode}}"), [

@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
 import { operator } from "../../support/cluster/operator.ts";
 import { TestCluster } from "../../support/cluster/test-cluster.ts";
-import { projectRoot } from "../../support/cluster/test-daemon.ts";
 import { versionedImage } from "../../support/cluster/versions.ts";
+import { upgradeStopped } from "../../support/released/change-version.ts";
 import { releasedBuild } from "../../support/released/released-build.ts";
-import { until } from "../../support/until.ts";
 
 /** The commands under 0.7.0, the history after the upgrade, and the version and replicas after a rollback. */
 const services = {
@@ -22,18 +21,11 @@ const services = {
 describe("the revisions of what 0.7.0 has stored", function () {
   this.timeout(600_000);
   let cluster: TestCluster;
-  let oldBuild: string;
   const userOf = (name: string) => operator(cluster.first, "skep", name);
 
-  async function restartAs(build: string): Promise<void> {
-    await cluster.first.restartAs(build);
-    const answers = async () => (await cluster.first.skep("service", "ls")).exitCode === 0;
-    await until("the restarted leader", 60_000, answers, 500);
-  }
-
   before(async () => {
-    oldBuild = await releasedBuild("0.7.0");
-    cluster = await TestCluster.create({ managers: 1, images: [versionedImage], build: oldBuild });
+    const build = await releasedBuild("0.7.0");
+    cluster = await TestCluster.create({ managers: 1, images: [versionedImage], build });
     await Promise.all(
       Object.entries(services).map(async ([name, [commands]]) => {
         const { run } = userOf(name);
@@ -43,7 +35,7 @@ describe("the revisions of what 0.7.0 has stored", function () {
         for (const line of commands) await run(`${line} -q NAME`, [0, 1]);
       }),
     );
-    await restartAs(projectRoot);
+    await upgradeStopped(cluster);
   });
   after(async () => await cluster?.destroy());
 
@@ -54,15 +46,4 @@ describe("the revisions of what 0.7.0 has stored", function () {
       await user.run("rollback -q NAME");
       await user.serves(version, replicas);
     });
-
-  it("leave 0.7.0 a target that worked after a downgrade, and begin again afterwards", async () => {
-    const user = userOf("updated");
-    for (const version of ["bad", "bad2"])
-      await user.run(`update -q --env-add VERSION=${version} NAME`, [1]);
-    await restartAs(oldBuild);
-    await user.run("rollback -q NAME");
-    await user.serves("1", 2);
-    await restartAs(projectRoot);
-    assert.equal(await user.history(), "2 completed, 1 failed");
-  });
 });

@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
 import { skep, TestCluster } from "../../support/cluster/test-cluster.ts";
-import { projectRoot } from "../../support/cluster/test-daemon.ts";
 import { untilServing, versionedImage } from "../../support/cluster/versions.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
+import { upgradeStopped } from "../../support/released/change-version.ts";
 import { releasedBuild } from "../../support/released/released-build.ts";
-import { until } from "../../support/until.ts";
 
 describe("rollbacks of what 0.6.0 has stored", function () {
   this.timeout(600_000);
@@ -56,14 +55,7 @@ describe("rollbacks of what 0.6.0 has stored", function () {
       );
     }
     await shop.skep("secret update shop_key rotated");
-    assert.match(await shop.skep("rollback --keep-changes", 1), /needs Skep 0.7.0/);
-    await cluster.first.restartAs(projectRoot);
-    await until(
-      "the upgraded leader",
-      60_000,
-      async () => (await service("ls")).exitCode === 0,
-      500,
-    );
+    await upgradeStopped(cluster);
   });
   after(async () => await cluster?.destroy());
 

@@ -3,11 +3,11 @@ import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import type { Socket } from "node:net";
 import { join } from "node:path";
-import { must } from "../../../src/base/assert.ts";
 import { failed, skep, TestCluster, tasksOf } from "../../support/cluster/test-cluster.ts";
-import { projectRoot, type TestDaemon } from "../../support/cluster/test-daemon.ts";
+import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import type { TestHost } from "../../support/cluster/test-hosts.ts";
 import { connectFrom } from "../../support/networks/connect-from.ts";
+import { upgradeStopped } from "../../support/released/change-version.ts";
 import { releasedBuild } from "../../support/released/released-build.ts";
 import { proxyPids, SiteClient, siteImage, siteMounts } from "../../support/routes/sites.ts";
 import { until } from "../../support/until.ts";
@@ -27,7 +27,7 @@ describe("a proxy that 0.3.0 has started", function () {
 
   before(async () => {
     const build = await releasedBuild("0.3.0");
-    cluster = await TestCluster.create({ managers: 1, workers: 1, images: [siteImage], build });
+    cluster = await TestCluster.create({ managers: 1, images: [siteImage], build });
     await cluster.heartbeatEvery("60s");
     node = cluster.first;
     outside = await cluster.network.addHost();
@@ -76,7 +76,7 @@ describe("a proxy that 0.3.0 has started", function () {
     assert.ok((await crash()).runs > 1, "0.3.0 has the fault");
     const [master] = proxyPids(node);
     const socket = await client.websocket("https://shop.test/");
-    await node.restartAs(projectRoot);
+    await upgradeStopped(cluster);
     await client.until("https://unknown.test/", 404);
     await socket.echo();
     socket.close();
@@ -85,7 +85,7 @@ describe("a proxy that 0.3.0 has started", function () {
     assert.equal(proxyPids(node)[0], master);
   });
 
-  it("takes trusted proxies and larger headers, names the node that cannot, and gives them up", async () => {
+  it("takes trusted proxies and larger headers, and gives them up", async () => {
     const update = (list: string, size: string) =>
       node.skep(
         "swarm",
@@ -102,32 +102,23 @@ describe("a proxy that 0.3.0 has started", function () {
     const { body } = await client.until("http://shop.test/headers", 200, forwarded);
     assert.equal(JSON.parse(body).headers["x-forwarded-for"], "192.0.2.1");
     await client.until("https://shop.test/", 200, large);
-    assert.match(
-      (await node.skep("route", "ls")).stderr,
-      /routes on h2: .* ignores --route-trusted-proxies/,
-    );
     await update("off", "default");
     await client.until("http://shop.test/", 308, forwarded);
     await client.until("https://shop.test/", 400, large);
   });
 
   it("turns HTTP/2 off for a host, and on again", async () => {
-    await must(cluster.members[1], "the worker").restartAs(projectRoot);
     for (const [option, version] of [
       ["off", "1.1"],
       ["on", "2"],
     ]) {
-      const update = [
+      await skep(
+        node,
         "service",
         "update",
         "-d",
         `--route-add=shop.test:8000,http2=${option}`,
         "web",
-      ];
-      await until(
-        "the worker's new version",
-        waitMs,
-        async () => (await node.skep(...update)).exitCode === 0,
       );
       await until(
         `HTTP/${version}`,

@@ -1,17 +1,20 @@
 import assert from "node:assert/strict";
 import type { ServiceJson } from "../../../src/api/wire/service.ts";
-import { skepVersion } from "../../../src/base/version.ts";
-import { getJson, nodesOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
+import { getJson, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { projectRoot } from "../../support/cluster/test-daemon.ts";
 import type { DeployProject } from "../../support/projects/deploy-project.ts";
-import { releasedBuild, type releases } from "../../support/released/released-build.ts";
+import { upgradeStopped } from "../../support/released/change-version.ts";
+import {
+  previousRelease,
+  releasedBuild,
+  type releases,
+} from "../../support/released/released-build.ts";
 import {
   checkWiki,
   deployWiki,
   makeWiki,
   wikiOn,
 } from "../../support/released/released-project.ts";
-import { until } from "../../support/until.ts";
 
 /** Each case continues with the cluster that the previous one left. */
 export function describeUnchangedServices(release: keyof typeof releases): void {
@@ -33,19 +36,15 @@ export function describeUnchangedServices(release: keyof typeof releases): void 
     });
     after(async () => await cluster?.destroy());
 
-    it("run on when a new client deploys to the old manager", async () => {
-      cluster.first.build = projectRoot;
-      assert.match(await deployWiki(wiki), /^No changes/m);
-      assert.deepEqual(await observe(), atFirst);
-    });
+    if (release === previousRelease)
+      it("run on when today's client deploys to that release", async () => {
+        cluster.first.build = projectRoot;
+        assert.match(await deployWiki(wiki), /^No changes/m);
+        assert.deepEqual(await observe(), atFirst);
+      });
 
     it("run on through the upgrade", async () => {
-      await cluster.first.restartAs(projectRoot);
-      await until("the upgraded node", 120_000, async () => {
-        const [node] = await nodesOf(cluster.first).catch(() => []);
-        const version = node?.Description?.Engine?.EngineVersion;
-        return node?.Status.State === "ready" && version?.endsWith(skepVersion);
-      });
+      await upgradeStopped(cluster);
       // When this job is done, the leader's loops and the node have seen all that was stored before it.
       const job = "--name later --mode replicated-job --no-resolve-image released:1 true";
       await skep(cluster.first, "service", "create", ...job.split(" "));

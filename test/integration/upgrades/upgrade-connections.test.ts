@@ -3,11 +3,11 @@ import { readFileSync, writeFileSync } from "node:fs";
 import type { Socket } from "node:net";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
-import { nodesOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
-import { projectRoot } from "../../support/cluster/test-daemon.ts";
+import { skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestHost } from "../../support/cluster/test-hosts.ts";
 import { connectFrom } from "../../support/networks/connect-from.ts";
 import { standIn } from "../../support/programs/stand-in.ts";
+import { upgradeStopped } from "../../support/released/change-version.ts";
 import { releasedBuild, releases } from "../../support/released/released-build.ts";
 import { releasedFolder } from "../../support/testdata.ts";
 import { until } from "../../support/until.ts";
@@ -32,7 +32,7 @@ read -r first; echo "$first" | "$real" "$@"
 case $first in "-D --dst-nat"*) sleep 0.5; "$real" -L -p tcp --dst-nat >>${notes};; esac
 exec "$real" "$@"`;
 
-for (const version of ["0.1.0", "0.2.0", "0.3.0", "0.5.0", "0.6.0", "0.7.0"] as const) {
+for (const version of ["0.1.0", "0.2.0", "0.3.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"] as const) {
   describe(`an upgrade from ${version}`, function () {
     this.timeout(600_000);
     let cluster: TestCluster;
@@ -71,12 +71,8 @@ for (const version of ["0.1.0", "0.2.0", "0.3.0", "0.5.0", "0.6.0", "0.7.0"] as 
       const strayEntries = join(first.host.stateDir, "stray-entries");
       writeFileSync(strayEntries, "");
       endStandIn = standIn("conntrack", slowConntrack(strayEntries));
-      for (const daemon of members) await daemon.restartAs(projectRoot);
+      await upgradeStopped(cluster);
 
-      await until("both nodes ready", waitMs, async () => {
-        const nodes = await nodesOf(first).catch(() => []);
-        return nodes.filter(({ Status }) => Status.State === "ready").length === 2;
-      });
       for (const { host } of members) {
         await until("today's link into the mesh", waitMs, async () =>
           /^\d+: sk\w+up@/m.test(await host.exec(["ip", "link"])),

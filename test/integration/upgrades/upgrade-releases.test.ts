@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
-import { skepVersion } from "../../../src/base/version.ts";
-import { nodesOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
+import { skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { projectRoot, type TestDaemon } from "../../support/cluster/test-daemon.ts";
-import { releasedBuild } from "../../support/released/released-build.ts";
+import { changeVersion } from "../../support/released/change-version.ts";
+import { previousRelease, releasedBuild } from "../../support/released/released-build.ts";
 import {
   checkSite,
   deploySite,
@@ -13,17 +13,16 @@ import {
   untilNotes,
   untilServed,
 } from "../../support/released/released-site.ts";
-import { until } from "../../support/until.ts";
 
 // Each case continues with the cluster that the previous one left.
-describe("releases, routes and backups during an upgrade from 0.3.0", function () {
+describe(`releases, routes and backups during an upgrade from ${previousRelease}`, function () {
   this.timeout(600_000);
   let cluster: TestCluster;
   let released: string;
   let rootFile: string;
 
   before(async () => {
-    released = await releasedBuild("0.3.0");
+    released = await releasedBuild(previousRelease);
     const images = [{ tag: "released:1", cmd: ["sleep", "1000000"] }];
     cluster = await TestCluster.create({ managers: 1, workers: 1, images, build: released });
     await cluster.heartbeatEvery("60s");
@@ -62,15 +61,7 @@ describe("releases, routes and backups during an upgrade from 0.3.0", function (
     const containers = () =>
       Promise.all(["site_web", "site_notes"].map((name) => cluster.containersOf(name)));
     const before = await containers();
-    await daemon.restartAs(projectRoot);
-    await until("both nodes ready", 120_000, async () => {
-      const nodes = await nodesOf(cluster.first).catch(() => []);
-      const own = nodes.find(({ Status }) => Status.Addr === daemon.host.ip);
-      return (
-        own?.Description?.Engine?.EngineVersion?.endsWith(skepVersion) &&
-        nodes.every(({ Status }) => Status.State === "ready")
-      );
-    });
+    await changeVersion(cluster, daemon, projectRoot);
     assert.deepEqual(await containers(), before);
   }
 });

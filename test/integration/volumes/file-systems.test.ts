@@ -8,7 +8,8 @@ import { scriptImage } from "../../support/cluster/script-service.ts";
 import { failed, getJson, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { condaProgram } from "../../support/programs/conda-program.ts";
-import { releasedBuild } from "../../support/released/released-build.ts";
+import { changeVersion } from "../../support/released/change-version.ts";
+import { previousRelease, releasedBuild } from "../../support/released/released-build.ts";
 import { until } from "../../support/until.ts";
 import { describeFiles, makeAwkwardFiles } from "../../support/volumes/awkward-files.ts";
 import { nameOf } from "../../support/volumes/backup-cluster.ts";
@@ -18,7 +19,7 @@ import {
   mountLoopFileSystem,
 } from "../../support/volumes/loop-file-system.ts";
 
-// The manager is first. It is never replaced by an older version.
+// The manager is first.
 const kinds = ["btrfs", "ext4", "xfs"] as const;
 const addLargeAttribute = "setfattr -n user.large -v $(printf %09000d 0) attributes";
 const removeLargeAttribute = "setfattr -x user.large attributes";
@@ -146,24 +147,19 @@ describe("a volume between ext4, XFS and Btrfs", function () {
   describeRestores("this host's restic", () => files);
   describeRestores("restic 0.18", () => files, "restic=0.18.1");
 
-  describe("with a node of 0.7.0", () => describeOlderNode(() => files));
+  describePreviousRelease(() => files);
 });
 
-function describeOlderNode(files: () => string[]): void {
-  it("moves to and from it with a warning, and restores its backups", async () => {
-    await nodeWith("ext4").restartAs(await releasedBuild("0.7.0"));
-    await until("the older version", 60_000, async () =>
-      (await skep(cluster.first, "node", "inspect", nameOf(nodeWith("ext4")))).includes(
-        "skep.0.7.0",
-      ),
-    );
+function describePreviousRelease(files: () => string[]): void {
+  it(`moves to and from a node of ${previousRelease}, and restores its backups`, async () => {
+    await changeVersion(cluster, nodeWith("ext4"), await releasedBuild(previousRelease));
     await skep(cluster.first, ...moveTo("btrfs"));
-    assert.match(await whenAccepted(...moveTo("ext4")), /not verified, and loses ACLs if/);
+    assert.doesNotMatch(await whenAccepted(...moveTo("ext4")), /not verified/);
     await assertValidOn("ext4", files());
     await skep(cluster.first, "volume", "backup", "data");
     await skep(cluster.first, ...restoreOn("xfs"));
     assert.deepEqual(filesOn("xfs", "restored"), files());
-    assert.match(await whenAccepted(...moveTo("xfs")), /older version of Skep, .* not verified;/);
+    assert.doesNotMatch(await whenAccepted(...moveTo("xfs")), /not verified/);
     await assertValidOn("xfs", files());
   });
 }

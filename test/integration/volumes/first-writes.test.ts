@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { appendFileSync, readFileSync } from "node:fs";
 import { must } from "../../../src/base/assert.ts";
 import { skep, sorted, TestCluster } from "../../support/cluster/test-cluster.ts";
-import { projectRoot } from "../../support/cluster/test-daemon.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
+import { upgradeStopped } from "../../support/released/change-version.ts";
 import { releasedBuild } from "../../support/released/released-build.ts";
 import { assertAllAnswered, startRequestLoad } from "../../support/routes/request-load.ts";
 import { SiteClient } from "../../support/routes/sites.ts";
@@ -188,7 +188,7 @@ describe("anonymous volumes and project files of 0.6.0", function () {
         `printf ${name} >>/app.conf`,
       );
     const before = await taskIds();
-    await cluster.first.restartAs(projectRoot);
+    await upgradeStopped(cluster);
     await until(
       "the database's volume",
       waitMs,

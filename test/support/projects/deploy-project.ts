@@ -6,7 +6,7 @@ import type { TaskJson } from "../../../src/api/wire/task.ts";
 import { type CommandResult, tryCommand } from "../../../src/base/command.ts";
 import { shellWord } from "../../../src/base/shell-word.ts";
 import { getJson } from "../cluster/test-cluster.ts";
-import { binaries, type TestDaemon } from "../cluster/test-daemon.ts";
+import type { TestDaemon } from "../cluster/test-daemon.ts";
 import { writeFiles } from "../folders.ts";
 import { Terminal } from "../programs/terminal.ts";
 import { until } from "../until.ts";
@@ -14,7 +14,7 @@ import { until } from "../until.ts";
 /** The command of a web server in the test image, which serves /www and ends at once when it is stopped. */
 export const serveCommand = `[sh, -c, "trap 'exit 0' TERM; httpd -f -p 80 -h /www & wait"]`;
 
-/** A project's folder, in which `skep` runs against a daemon. The folder's name is that of the stack. */
+/** A project's folder, in which the `skep` of a daemon's build runs against it. The folder's name is that of the stack. */
 export class DeployProject {
   readonly stack: string;
   readonly folder: string;
@@ -32,7 +32,7 @@ export class DeployProject {
   }
 
   run(line: string, shell: Readonly<Record<string, string>> = {}): Promise<CommandResult> {
-    return tryCommand(binaries.skep, this.#args(line), {
+    return tryCommand(this.#client(), this.#args(line), {
       cwd: this.folder,
       env: { ...process.env, ...shell },
       timeoutMs: 240_000,
@@ -56,7 +56,7 @@ export class DeployProject {
     reply: "y" | "n",
     meanwhile?: () => Promise<unknown>,
   ): Promise<{ asked: string; outcome: string }> {
-    const command = [binaries.skep, ...this.#args(line)].map(shellWord).join(" ");
+    const command = [this.#client(), ...this.#args(line)].map(shellWord).join(" ");
     const terminal = new Terminal(
       `cd ${shellWord(this.folder)} && ${command}; echo "exit $?"`,
       process.env,
@@ -73,7 +73,7 @@ export class DeployProject {
 
   /** Starts a command that the test will kill. */
   start(line: string): ChildProcess {
-    return spawn(binaries.skep, this.#args(line), { cwd: this.folder });
+    return spawn(this.#client(), this.#args(line), { cwd: this.folder });
   }
 
   /** Waits until a release, with its progress, is as the test wants it. */
@@ -101,6 +101,10 @@ export class DeployProject {
   #filter(): string {
     const label = [`com.docker.stack.namespace=${this.stack}`];
     return `filters=${encodeURIComponent(JSON.stringify({ label }))}`;
+  }
+
+  #client(): string {
+    return join(this.daemon.build, "bin/skep");
   }
 
   #args(line: string): string[] {

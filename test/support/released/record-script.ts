@@ -9,9 +9,13 @@ import { runScript } from "./run-script.ts";
 
 const text = readFileSync(previousScriptFile, "utf8");
 const exitCodes = new Map<number, number>();
-await runScript(parseScript(text), await releasedBuild(previousRelease), ({ step, exitCode, output }) => {
-  exitCodes.set(step.line, exitCode);
-  if (exitCode !== 0)
-    process.stdout.write(`line ${step.line + 1}: ${exitCode} ${step.command}\n${output}\n`);
-});
+await runScript(
+  parseScript(text),
+  await releasedBuild(previousRelease),
+  ({ step, exitCode, output }) => {
+    exitCodes.set(step.line, exitCode);
+    if (exitCode !== 0)
+      process.stdout.write(`line ${step.line + 1}: ${exitCode} ${step.command}\n${output}\n`);
+  },
+);
 writeFileSync(previousScriptFile, withExitCodes(text, exitCodes));

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import type { HeldLease } from "../../../src/platform/worker/volumes/leases/lease-rules.ts";
 import { operator } from "../cluster/operator.ts";
 import { skep } from "../cluster/test-cluster.ts";
 import type { TestDaemon } from "../cluster/test-daemon.ts";
@@ -37,7 +38,7 @@ export async function makeArchive(manager: TestDaemon, worker: TestDaemon): Prom
   }
   await command("node update --availability active h1");
   await inTask(manager, "echo saved > all; ln all link; chown 7:8 all; chmod 640 all");
-  await until("the lease", waitMs, () => leasedVolumes(worker).includes("archive_rows"));
+  await until("the lease", waitMs, () => leasesOf(worker).length > 0);
   await command("volume backup archive_rows");
   await inTask(manager, "echo last >> all");
 }
@@ -71,15 +72,16 @@ export async function checkRestoreIsPlanned(manager: TestDaemon): Promise<void> 
     const { stdout } = await manager.skep("status");
     return /volume archive_rows is on node h2.*?(Skep will [^\n]*)/s.exec(stdout)?.[1];
   };
-  assert.match(await until("the outlook", waitMs, outlook, 1_000), /^Skep will restore it on node h1/);
+  assert.match(
+    await until("the outlook", waitMs, outlook, 1_000),
+    /^Skep will restore it on node h1/,
+  );
 }
 
-/** The volumes for which the node's file has a lease. */
-export function leasedVolumes({ host }: TestDaemon): string[] {
-  const folder = join(host.stateDir, "d/swarm/worker");
-  if (!readdirSync(folder).includes("leases.json")) return [];
-  const { leases } = JSON.parse(readFileSync(join(folder, "leases.json"), "utf8"));
-  return leases.map(({ name }: { name: string }) => name);
+/** The leases in the node's file. */
+export function leasesOf({ host }: TestDaemon): readonly HeldLease[] {
+  const file = join(host.stateDir, "d/swarm/worker/leases.json");
+  return existsSync(file) ? JSON.parse(readFileSync(file, "utf8")).leases : [];
 }
 
 /** The ids of the manager's epochs, oldest first. */

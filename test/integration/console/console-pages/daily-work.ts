@@ -195,20 +195,6 @@ export function dailyWork(current: () => Visit): void {
 
     thePast(() => ({ cluster, page, look }));
 
-    it("says that an older daemon lacks a page, and leaves out what it lacks of others", async () => {
-      await page.route(/\/api\/(releases|routes|services\/\w+\/failures)$/, (route) =>
-        route.fulfill({ status: 404, json: { message: "page not found" } }),
-      );
-      for (const title of ["Releases", "Routes"]) {
-        await visit(page, title.toLowerCase());
-        await page.getByRole("heading", { name: title }).waitFor();
-        await see("This needs a newer version of Skep");
-      }
-      await Promise.all([page.waitForResponse(/failures$/), visit(page, "services/mailer")]);
-      await see("<u>no</u> smtp host");
-      assert.equal(await page.getByRole("region", { name: "Failures" }).count(), 0);
-    });
-
     it("shows the deployer of another stack nothing of this one", async () => {
       page = await current().becomeUser("ci");
       for (const [path, text] of [

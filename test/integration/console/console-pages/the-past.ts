@@ -128,22 +128,4 @@ export function thePast(current: () => Visit): void {
     const kinds = await page.locator(".timeline .status").allTextContents();
     assert.deepEqual([...new Set(kinds)], ["release"]);
   });
-
-  it("falls back to the last hour and the events with an older daemon", async () => {
-    const { page } = current();
-    await page.route(/\/api\/swarm\/(curves|journal|timeline)/, (route) =>
-      route.fulfill({ status: 404, json: { message: "page not found" } }),
-    );
-    await visit(page, "stacks/store");
-    await see("Metrics", "This needs a newer version of Skep");
-    await see("Last releases", "Release 5");
-    await visit(page, "services/store_web");
-    await see("Metrics", "more than an hour need a newer version");
-    await chart("Memory").waitFor();
-    await visit(page, "timeline");
-    await page
-      .getByRole("row", { name: /service mailer task failed/ })
-      .first()
-      .waitFor();
-  });
 }

@@ -1,0 +1,3 @@
+import { describeUpgradeUnderRequests } from "./under-requests.ts";
+
+describeUpgradeUnderRequests("first");
