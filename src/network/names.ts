@@ -34,8 +34,6 @@ export function hostNames(instance: string) {
     ingress: `${prefix}up`,
     /** The WireGuard device, which is created in the host's namespace and then moved into its own. */
     tunnel: `${prefix}wg`,
-    /** Earlier versions connected the host to the ingress network by this link, which is removed where it is found. */
-    legacyIngress: `${prefix}in`,
     /** The nftables table for the ports and addresses of tasks. */
     table: `skep_${tag}`,
     /** Prefix of the host's ends of links between the egress bridge and sandboxes. */

@@ -106,7 +106,7 @@ export class Reconciler {
     this.#desired = state;
     this.#hasState = true;
     await this.#run.request();
-    // Guard bridge ports that an older version may have created. This needs the state, to identify the ingress network.
+    // Guard the bridge ports of adopted sandboxes. This needs the state, to identify the ingress network.
     if (before === undefined) await this.#parts.networks.syncSourceGuards();
     // The caller stops the removed backends once this promise resolves. Conntrack entries of their unanswered
     // connections must be deleted first, so that the SYN retransmitted after a second goes to another backend.

@@ -289,10 +289,13 @@ export class ContainerRuntime {
     return this.#table.get(id).spec;
   }
 
-  /** Records that the sources of a container's mounts were renamed. */
-  async recordMounts(id: string, mounts: StoredSpec["mounts"]): Promise<void> {
+  /** Corrects a container's stored spec, not the container. The change holds in memory even if the write fails. */
+  async amendSpec(
+    id: string,
+    change: Partial<Pick<StoredSpec, "mounts" | "imageId">>,
+  ): Promise<void> {
     const container = this.#table.get(id);
-    container.spec = { ...container.spec, mounts };
+    container.spec = { ...container.spec, ...change };
     await writeSpec(container.folders, { ...container.spec, files: [] });
   }
 

@@ -88,7 +88,7 @@ export interface ContainerSpec {
   /** 1 to 64 characters of a-z, 0-9, "-" and "_"; unique in this data root. */
   readonly id: string;
   readonly name: string;
-  /** The image of a task's container. Read it with `imageOfContainer`, because a record may lack it. */
+  /** The image of a task's container. */
   readonly imageId?: string;
   /** Unpacked image layers, topmost first. */
   readonly layerPaths: readonly string[];

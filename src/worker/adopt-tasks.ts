@@ -1,14 +1,12 @@
 import type { TaskStatus } from "../gen/skep/TaskStatus.ts";
 import { containerIdOf } from "../model/task-name.ts";
-import { isTerminal } from "../model/task-state.ts";
 import type { AssignmentSet } from "./agent/assignment-set.ts";
 import type { Executor } from "./executor/executor.ts";
 import { planResumption } from "./executor/resume-task.ts";
 import type { TaskNetworking } from "./executor/task-networking.ts";
-import { markEnded, recordDisks } from "./older-versions/unmarked-tasks.ts";
 import type { WorkerDeps } from "./worker-options.ts";
 
-export interface AdoptionDeps extends Pick<WorkerDeps, "runtime" | "overlay" | "volumes" | "log"> {
+export interface AdoptionDeps extends Pick<WorkerDeps, "runtime" | "overlay" | "volumes"> {
   readonly networking: TaskNetworking;
   readonly executor: Pick<Executor, "assign">;
 }
@@ -21,7 +19,6 @@ export async function adoptTasks(
 ): Promise<void> {
   const { runtime, overlay, networking, executor } = deps;
 
-  void recordDisks(set, deps); // Not awaited: a dead file server must not delay startup.
   networking.restore(set);
   const sandboxes = new Map(overlay.sandboxes().map(({ id, path }) => [id, path]));
   for (const task of set.task.values()) {
@@ -30,7 +27,6 @@ export async function adoptTasks(
     const container = runtime.find(containerId);
     const state = container?.state;
     const stored = statuses.get(task.id) ?? task.status;
-    if (stored !== null && isTerminal(stored.state)) await markEnded(containerId, deps);
     const mayRun =
       state === "running" || state === "created" || runtime.reusable.canRerun(containerId);
     // A container that has not started yet also needs its DNS resolver now, because starting does not create one.

@@ -20,6 +20,7 @@ import { freeDiskSpaceFor } from "./executor/free-disk-space.ts";
 import { Restarter } from "./executor/restarter.ts";
 import type { TaskHealth } from "./executor/task-health.ts";
 import { nodeStorage } from "./executor/task-storage.ts";
+import { migrateTasks } from "./migrations/migrate-tasks.ts";
 import { NodeNetwork } from "./node-network.ts";
 import { UnwrittenVolumes } from "./unwritten-volumes.ts";
 import type { Edge, WorkerCore, WorkerPart, WorkerPlatform } from "./worker-platform.ts";
@@ -99,6 +100,7 @@ export class NodeTasks {
     // In the usable set, only the endpoints to which this node should send traffic are `serving`.
     const usable = paths.setAssignments(set);
     for (const part of this.#parts) await part.restore?.(usable);
+    await migrateTasks(usable, statuses, this.#core);
     await adoptTasks(usable, statuses, { ...this.#core, networking, executor: this.executor });
     this.network.statusChanged();
   }

@@ -27,7 +27,7 @@ const exceptions: Readonly<Record<string, string>> = {
     cli/volumes/fetch-path image/downloads/partial-blob image/content-store image/layers/blocking-files
     image/layers/entry-files image/layer-store image/layers/outline-file image/layers/outlines
     worker/containers/archive-write platform/worker/project-files/entry-files
-    platform/worker/project-files/staged-entries platform/worker/managed/copy-into-mount platform/worker/older-versions/files-in-memory
+    platform/worker/project-files/staged-entries platform/worker/managed/copy-into-mount platform/worker/managed/tmpfs-files
     worker/volumes/fill-volume`,
   "logs may lose their last lines": `
     daemon/access/audit-log runtime/logs/forward/log-cursor runtime/logs/log-rotator worker/logs/retained-logs

@@ -141,7 +141,7 @@ const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["ipv6-only"],
   ],
   overlay: [
-    ["state"],
+    ["state", "migrations"],
     ["fast-path", "probes", "tunnel"],
     ["networks"],
     ["sandboxes"],

@@ -47,7 +47,7 @@ export function taskContainerData(
     id: info.id,
     name: info.name,
     image: container?.image ?? spec.log?.image ?? image?.repoTags[0] ?? "",
-    imageId: spec.imageId ?? image?.id ?? "",
+    imageId: spec.imageId ?? "",
     args: spec.args,
     entrypoint: container?.command.length ? container.command : (image?.config.entrypoint ?? []),
     cmd: overridesCmd ? container.args : (image?.config.cmd ?? []),

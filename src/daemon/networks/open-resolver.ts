@@ -9,8 +9,8 @@ const nodeFlags = ["--max-semi-space-size=1", "--v8-pool-size=1"];
 
 /**
  * Creates the resolver's folder, and returns a path to it that is short enough for a unix socket. The descriptor stays
- * open, which is how the resolver distinguishes this daemon from an older one. So call this before locking the exec
- * root.
+ * open. Call this before locking the exec root: a resolver of the previous release exits if the holder of that lock does
+ * not have the folder open.
  */
 export function openResolverFolder(execRoot: string): string {
   const folder = join(execRoot, "dns");

@@ -30,7 +30,7 @@ export interface SandboxSpec {
 export interface Sandbox extends SandboxSpec {
   /** Distinguishes the namespace from a later one at the same path. */
   readonly namespaceInode: number;
-  /** The container's conmon, which may hold a socket of an older daemon. */
+  /** The container's conmon, which may hold a socket of the resolver (`copyConmonSocket`). */
   readonly conmon?: ProcessRef | undefined;
 }
 

@@ -21,25 +21,13 @@ export class ControlServer {
   readonly #clients = new Set<Socket>();
   readonly #handle: (request: Request) => Promise<Replies[keyof Replies]>;
   #successor: Socket | undefined;
-  #onDisconnect = () => {};
 
   constructor(handle: (request: Request) => Promise<Replies[keyof Replies]>) {
     this.#handle = handle;
   }
 
-  get hasClients(): boolean {
-    return this.#clients.size > 0;
-  }
-
   get isHandingOver(): boolean {
     return this.#successor?.destroyed === false;
-  }
-
-  /** Resolves when a client disconnects. Only the most recently returned promise is resolved. */
-  nextDisconnect(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#onDisconnect = resolve;
-    });
   }
 
   /** Replaces a stale socket file. That fails on a read-only file system, so the caller repeats it regularly. */
@@ -62,10 +50,7 @@ export class ControlServer {
 
   #accept(socket: Socket): void {
     this.#clients.add(socket);
-    socket.on("close", () => {
-      this.#clients.delete(socket);
-      this.#onDisconnect();
-    });
+    socket.on("close", () => this.#clients.delete(socket));
     onMessages<Request>(socket, (request) => {
       if (request.type === "handOver") {
         // Disconnect the daemon, because the successor would miss any update acknowledged from now on.

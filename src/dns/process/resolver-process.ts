@@ -6,20 +6,15 @@ import { silentLogger } from "../../base/log.ts";
 import { ControlConnection } from "../control/control-connection.ts";
 import { type Replies, type Request, resolverFiles } from "../control/protocol.ts";
 import { emptyState, type ProcessRef, planUpdate } from "../control/resolver-state.ts";
-import { isOlderDaemonRunning } from "../older-versions/older-daemon.ts";
 import { ControlServer } from "./control-server.ts";
 import { DnsServer, type DnsServerDeps } from "./server.ts";
 import { SnapshotFile } from "./snapshot-file.ts";
 
 const tickMs = 1_000;
-/** Tick faster while no daemon is connected, to detect a downgraded daemon before it starts serving its API. */
-const unattendedTickMs = 200;
 const sweepIntervalMs = 5_000;
 const repairIntervalMs = 30_000;
 /** How long the process lingers without sandboxes, so that back-to-back containers can reuse it. */
 const lingerMs = 5_000;
-/** How long an older daemon may take to adopt the containers without a gap in DNS. */
-const downgradeGraceMs = 10_000;
 
 export interface ResolverProcessDeps extends Omit<DnsServerDeps, "log"> {
   /** The resolver's folder, which is the working directory. */
@@ -76,8 +71,7 @@ export class ResolverProcess {
 
   async #restore(): Promise<void> {
     const saved = this.#snapshot.load();
-    if (saved !== undefined && !(await isOlderDaemonRunning(this.#deps.folder)))
-      await this.#server.apply(saved);
+    if (saved !== undefined) await this.#server.apply(saved);
   }
 
   // Both processes read the same sockets for a moment, so no query is lost.
@@ -122,8 +116,7 @@ export class ResolverProcess {
     let isTicking = false;
     for (;;) {
       this.#deps.heartbeat();
-      const delayMs = this.#control.hasClients ? tickMs : unattendedTickMs;
-      await Promise.race([sleep(this.#deps.clock, delayMs), this.#control.nextDisconnect()]);
+      await sleep(this.#deps.clock, tickMs);
       if (isTicking) continue;
       isTicking = true;
       void this.#mutex
@@ -138,14 +131,14 @@ export class ResolverProcess {
   }
 
   async #tick(): Promise<void> {
-    const { folder, clock } = this.#deps;
+    const { clock } = this.#deps;
     if (this.#lock === undefined || this.#control.isHandingOver) return;
     if (this.#isDue("sweep", sweepIntervalMs)) await this.#server.sweep();
     if (this.#server.state.sandboxes.size > 0) this.#dueMs.exit = clock.monotonic() + lingerMs;
     const isUnused = clock.monotonic() >= this.#dueMs.exit;
-    if (isUnused || (!this.#control.hasClients && (await isOlderDaemonRunning(folder)))) {
+    if (isUnused) {
       await this.#snapshot.remove();
-      this.#retire(downgradeGraceMs);
+      this.#retire();
       return;
     }
     this.#snapshot.save(this.#server.state);
@@ -160,10 +153,10 @@ export class ResolverProcess {
     return true;
   }
 
-  #retire(graceMs = 0): void {
+  #retire(): void {
     this.#control.close();
     if (this.#lock !== undefined) closeSync(this.#lock);
     this.#lock = undefined;
-    void this.#server.drain(graceMs).then(this.#onDrained);
+    void this.#server.drain().then(this.#onDrained);
   }
 }

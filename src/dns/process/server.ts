@@ -1,6 +1,6 @@
 import { closeSync } from "node:fs";
 import { forEachLimited } from "../../base/async/for-each-limited.ts";
-import { type Clock, sleep } from "../../base/clock.ts";
+import type { Clock } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
@@ -17,11 +17,11 @@ import {
 import { Forwarder } from "../handlers/forward.ts";
 import type { Upstreams } from "../handlers/forward-settings.ts";
 import { serverAddresses } from "../named-servers.ts";
-import { copyConmonSocket } from "../older-versions/conmon-socket.ts";
 import { SandboxResolver } from "../sandbox-resolver.ts";
 import { hasRedirect, redirectPorts } from "../sockets/port-redirect.ts";
 import { openResolverSockets, type ResolverSockets } from "../sockets/resolver-sockets.ts";
 import { channelsIn } from "../sockets/upstream-channel.ts";
+import { copyConmonSocket } from "./conmon-socket.ts";
 import { Zones } from "./zones.ts";
 
 /** The concurrency limit for opening sandbox sockets. */
@@ -101,19 +101,9 @@ export class DnsServer {
     }
   }
 
-  /**
-   * Stops accepting queries, and resolves once those in flight are answered. Sockets that the next server does not need
-   * stay active for `graceMs`, which gives it time to redirect port 53 to its own.
-   */
-  async drain(graceMs: number): Promise<void> {
-    const draining = [...this.#resolvers.values()].map(async (resolver) => {
-      const { ports, isShared } = resolver.sockets;
-      // The next server needs port 53 itself (no redirected `ports`), and any socket that conmon shares.
-      const isNeededByNext = ports === undefined || isShared;
-      if (graceMs > 0 && !isNeededByNext) await sleep(this.#deps.clock, graceMs);
-      await resolver.drain();
-    });
-    await Promise.all(draining);
+  /** Stops accepting queries, and resolves once those in flight are answered. */
+  async drain(): Promise<void> {
+    await Promise.all([...this.#resolvers.values()].map((resolver) => resolver.drain()));
   }
 
   async #serveAll(predecessor?: Handover): Promise<void> {

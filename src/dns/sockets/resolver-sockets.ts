@@ -16,8 +16,6 @@ export interface ResolverSockets {
   readonly tcp: number;
   /** Absent if the sockets are bound to port 53 itself. */
   readonly ports?: ResolverPorts;
-  /** Whether conmon holds the UDP socket too. */
-  readonly isShared?: boolean;
 }
 
 /**
@@ -37,7 +35,7 @@ export async function openResolverSockets(
   const ports = { udp: portOf(udp), tcp: portOf(tcp) };
   try {
     await redirectPorts(namespacePath, ports);
-    return { udp, tcp, ports, isShared: shared !== undefined };
+    return { udp, tcp, ports };
   } catch (error) {
     log.warn(
       { err: errorMessage(error) },

@@ -68,7 +68,7 @@ export function planVxlanRules(
       rules: [
         // Invalid and untracked packets skip the masquerading, and would keep their source port.
         ...fromContainers("ct state invalid,untracked drop"),
-        // Nodes running older versions accept any source port, so also drop by destination.
+        // A NAT between the nodes may change the source port, so also drop by destination.
         ...(known.length === 0 ? [] : fromContainers(`${toNodes} drop`)),
         `${masqueradedFromPort(vxlanPort)} drop`,
         // Only towards nodes, because VPNs in containers may use the same port with their own peers.

@@ -149,16 +149,13 @@ export class EgressBridge {
 
   /** Reads the host routes that the bridge must not overlap, and refreshes `outwardRoutes`. */
   async readRoutes() {
-    const { bridge, ingress, legacyIngress, localBridgePrefix } = this.#options.names;
+    const { bridge, ingress, localBridgePrefix } = this.#options.names;
     // Ignore the route of the default `bridge` network, which covers the whole --bip range.
     const sharesSubnet = (link: string) =>
       this.#options.configuredSubnet !== "" && link.startsWith(localBridgePrefix);
     const routes = await listRoutes();
     this.#outwardRoutes = outwardRoutes(routes);
-    return routeSubnets(
-      routes,
-      (link) => [bridge, ingress, legacyIngress].includes(link) || sharesSubnet(link),
-    );
+    return routeSubnets(routes, (link) => [bridge, ingress].includes(link) || sharesSubnet(link));
   }
 
   async #loadSavedSubnet(): Promise<string> {

@@ -1,15 +1,15 @@
 import { portsOverlap } from "../../api/syntax/port-addresses/port-uses.ts";
 import type { Clock } from "../../base/clock.ts";
-import { parseSubnet, subnetOf, subnetsOverlap } from "../../base/ip.ts";
+import { subnetOf } from "../../base/ip.ts";
 import { listJson, nftTable, tryIn } from "../../network/kernel/commands.ts";
-import { hostRoutes } from "../../network/kernel/host-routes.ts";
-import { type AddressedLink, addressesOf } from "../../network/kernel/link-info.ts";
+import type { AddressedLink } from "../../network/kernel/link-info.ts";
 import { RuleTable } from "../../network/kernel/rule-table.ts";
 import { egressPort } from "../../network/names.ts";
 import { HairpinPorts } from "../../network/ports/hairpin-ports.ts";
 import { type Listener, listenerPortUse } from "../../network/ports/listeners.ts";
 import type { FastPathOptions } from "../fast-path/loaded-programs.ts";
 import { PortFlows } from "../flows/port-flows.ts";
+import { removeHostIngressPort } from "../migrations/host-ingress-port.ts";
 import type { SegmentRules } from "../sandboxes/segment-rules.ts";
 import { bridgeGateway } from "../state/bridge-addresses.ts";
 import type { PublishedPort } from "../state/published-ports.ts";
@@ -18,7 +18,6 @@ import { HeldPorts } from "./held-ports.ts";
 import { HostIpv6, type HostIpv6Options } from "./host-ipv6.ts";
 import { planHostRules } from "./host-rules.ts";
 import { IngressGateway } from "./ingress-gateway.ts";
-import { migrateLegacyFlows } from "./older-versions/legacy-flows.ts";
 import type { IngressLink } from "./plan-ingress-link.ts";
 
 export interface HostNetworkOptions extends HostIpv6Options, FastPathOptions {
@@ -38,8 +37,6 @@ export class HostNetwork {
   readonly #hairpins: HairpinPorts;
   readonly #flows = new PortFlows();
   #adopted = false;
-  /** Whether an older version's link into the ingress network existed at startup, and has not been replaced yet. */
-  #hasLegacyLink = false;
 
   constructor(options: HostNetworkOptions) {
     this.#options = options;
@@ -53,15 +50,10 @@ export class HostNetwork {
   /** Creates the egress bridge, or adopts what a previous daemon left. */
   async start(): Promise<void> {
     const { names, bridge } = this.#options;
+    await removeHostIngressPort(names);
     await bridge.start();
     this.#adopted = (await nftTable(undefined, names.table)) !== undefined;
-    const links = await this.#links();
-    this.ipv6.adopt(links);
-    const link = links.find(({ ifname }) => ifname === names.legacyIngress);
-    this.#hasLegacyLink = link !== undefined;
-    // The legacy link serves published ports until the first state arrives. Remove it now if it shadows a host route,
-    // which might be the route to the managers.
-    if (link !== undefined && (await this.#hidesRoute(link))) await this.#removeLegacyLink();
+    this.ipv6.adopt(await this.#links());
   }
 
   /** Whether the rules of a previous daemon are still in place. */
@@ -85,21 +77,6 @@ export class HostNetwork {
     if (verify && (await this.#rules.detectDrift())) {
       log.warn({ table: names.table }, "another program changed the host's rules: repairing them");
     }
-    const applyRules = async (): Promise<void> => {
-      await this.#held.refresh(ports, verify);
-      const ingressRoute = ingress && {
-        entry: ingress.entry,
-        subnet: subnetOf(ingress.nodeAddress),
-      };
-      const { holders } = this.#held;
-      await this.#rules.apply(
-        planHostRules({ names, bridgeSubnet: subnet, ingress: ingressRoute, ports, holders }),
-      );
-    };
-    if (this.#hasLegacyLink) {
-      await applyRules();
-      await this.#replaceLegacyLink(ingress && { ...ingress, gateway });
-    }
     // Set up the load balancer before the rules that send traffic to it. Host-mode ports work without it, so its error
     // is deferred to the end.
     let failure: { readonly error: unknown } | undefined;
@@ -108,8 +85,12 @@ export class HostNetwork {
     } catch (error) {
       failure = { error };
     }
-    await applyRules();
+    await this.#held.refresh(ports, verify);
     const { holders } = this.#held;
+    const ingressRoute = ingress && { entry: ingress.entry, subnet: subnetOf(ingress.nodeAddress) };
+    await this.#rules.apply(
+      planHostRules({ names, bridgeSubnet: subnet, ingress: ingressRoute, ports, holders }),
+    );
     // Hairpin mode lets a container reach its own host-mode ports through the host's address.
     const hairpins = this.#options
       .records()
@@ -150,31 +131,9 @@ export class HostNetwork {
     await this.ipv6.remove();
     await this.#gateway.remove();
     for (const { ifname } of await this.#links()) {
-      const isOwn =
-        ifname === names.bridge ||
-        ifname === names.legacyIngress ||
-        ifname.startsWith(names.egressPrefix);
+      const isOwn = ifname === names.bridge || ifname.startsWith(names.egressPrefix);
       if (isOwn) await tryIn(undefined, "ip", ["link", "del", ifname]);
     }
-  }
-
-  async #hidesRoute(link: AddressedLink): Promise<boolean> {
-    const linkSubnets = addressesOf(link).map(parseSubnet);
-    const routes = await hostRoutes((name) => name === link.ifname);
-    return linkSubnets.some((subnet) => routes.some((route) => subnetsOverlap(subnet, route)));
-  }
-
-  async #removeLegacyLink(): Promise<void> {
-    await tryIn(undefined, "ip", ["link", "del", this.#options.names.legacyIngress]);
-  }
-
-  async #replaceLegacyLink(link: IngressLink | undefined): Promise<void> {
-    this.#hasLegacyLink = false;
-    await this.#removeLegacyLink();
-    if (link === undefined) return;
-    await migrateLegacyFlows(link).catch((err: unknown) => {
-      this.#options.log.warn({ err }, "cannot keep the open connections of published ports");
-    });
   }
 
   #links(): Promise<readonly AddressedLink[]> {

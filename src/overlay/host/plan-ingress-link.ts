@@ -69,8 +69,7 @@ export function planIngressLink(
       `neigh replace ${gateway} lladdr ${macs.gateway} dev ${ingressUplink} nud permanent`,
       `route replace default via ${gateway} dev ${ingressUplink} onlink`,
     ],
-    // The kernel adds this FDB entry when the MAC is set, but deletes it along with the legacy link, which had the same
-    // MAC.
+    // The kernel adds this FDB entry when the MAC is set, but deletes it along with a port that has the same MAC.
     bridgeLines: [`fdb replace ${macs.node} dev ${networkBridge} self permanent`],
     isNew,
   };

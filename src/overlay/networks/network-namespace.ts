@@ -58,7 +58,7 @@ export class NetworkNamespace {
   #cached: { readonly observed: ObservedNetwork; readonly applied?: DesiredNetwork } | undefined;
   /** The addresses of the last warning, which is not repeated for the same ones. */
   #unreachable = "";
-  /** Whether this daemon has configured LLDP filtering on the bridge. A bridge from an older version may lack it. */
+  /** Whether this daemon has configured LLDP filtering on the bridge. An adopted bridge may lack it. */
   #filtersLldp = false;
 
   constructor(options: NetworkNamespaceOptions) {

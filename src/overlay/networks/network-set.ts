@@ -44,7 +44,7 @@ export class NetworkSet {
     for (const name of fileNames) {
       if (name.startsWith(filePrefix)) this.namespace(name.slice(filePrefix.length));
     }
-    // Older versions could share Docker's exec root, so skip the names of Docker's own namespaces.
+    // The exec root may be shared with Docker, so skip the names of Docker's own namespaces.
     const dockerNamespacePattern = /^([0-9a-f]{12}|\d+-\w+|lb_\w+|ingress_sbox|default)$/;
     return fileNames.filter(
       (name) => !name.startsWith(filePrefix) && !dockerNamespacePattern.test(name),

@@ -109,7 +109,12 @@ export class Tunnel {
     this.#verify ||= verify;
     if (desired !== undefined) await this.#run.request();
     else
-      this.#fail(new TunnelSetupError("the leader sent no keys", "upgrade Skep on all managers"));
+      this.#fail(
+        new TunnelSetupError(
+          "the leader sent no keys",
+          "check that this node reaches the managers",
+        ),
+      );
   }
 
   /** Does nothing if there is no tunnel. */

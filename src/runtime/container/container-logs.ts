@@ -3,11 +3,11 @@ import type { Clock } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import { type LogConfig, logLimits, withLogDefaults } from "../../model/containers/log-config.ts";
+import { isSentByConmon } from "../logs/forward/conmon-journal.ts";
 import { LogForwarder } from "../logs/forward/log-forwarder.ts";
 import { logTargetOf } from "../logs/forward/log-target.ts";
 import type { LogSource } from "../logs/log-reader.ts";
 import { LogRotator } from "../logs/log-rotator.ts";
-import { isSentByConmon } from "../logs/older-versions/conmon-journal.ts";
 import { LogSearches } from "../logs/search/log-searches.ts";
 import type { Container } from "./container.ts";
 

@@ -1,10 +1,10 @@
 import { failedPrecondition } from "../../base/errors.ts";
 import { logLimits } from "../../model/containers/log-config.ts";
 import type { ContainerSpec } from "../container-spec.ts";
+import { takeOverJournal } from "./forward/conmon-journal.ts";
 import { logTargetOf } from "./forward/log-target.ts";
 import { socketExists } from "./forward/syslog-connection.ts";
 import { conmonLimit, replaceIfFull } from "./log-rotator.ts";
-import { takeOverJournal } from "./older-versions/conmon-journal.ts";
 
 /**
  * Prepares the log at `path` for a run of its container, and returns the size limit for conmon. Throws INVALID_ARGUMENT

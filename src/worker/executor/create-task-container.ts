@@ -11,8 +11,8 @@ import { containerIdOf } from "../../model/task-name.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import { readHostNames } from "./name-files.ts";
-import { blameReplacedFile } from "./older-versions/replaced-files.ts";
 import { planContainer, taskMounts } from "./plan-container.ts";
+import { blameReplacedFile } from "./replaced-files.ts";
 import type { TaskNetworking } from "./task-networking.ts";
 import type { TaskStorage } from "./task-storage.ts";
 

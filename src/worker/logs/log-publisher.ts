@@ -113,7 +113,7 @@ export class LogPublisher {
     try {
       const failure = await this.#serveSubscription(subscription, upload, signal).catch(
         (error: unknown) => {
-          // Only a leader that supports patterns reads the error field. An older one would treat the log as complete.
+          // The leader reports the error field as a failed search. Any other failure cancels the stream.
           if (signal.aborted || !subscription.options?.pattern) throw error;
           return { error: errorMessage(error) };
         },

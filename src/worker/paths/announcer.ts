@@ -4,12 +4,7 @@ import type { Logger } from "../../base/log.ts";
 import { reportedPathsMax } from "../../model/networks/path-verdicts.ts";
 import type { AnnouncingLink } from "../../overlay/probes/announcing-link.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
-import {
-  type Announcements,
-  type Pair,
-  planAnnouncements,
-  supportsNodeMacs,
-} from "./plan-announcements.ts";
+import { type Announcements, type Pair, planAnnouncements } from "./plan-announcements.ts";
 
 const roundMs = 500;
 /** A new pair is announced in each of its first rounds, since its network may still be coming up. */
@@ -75,9 +70,7 @@ export class Announcer {
   async #runRound(): Promise<void> {
     const { assigned, nodeId, log } = this.#deps;
     for (const [id, rounds] of this.#absent) {
-      const hasReturned = Number.isFinite(rounds);
-      if (rounds === 0 || (hasReturned && !supportsNodeMacs(assigned(), id)))
-        this.#absent.delete(id);
+      if (rounds === 0) this.#absent.delete(id);
       else this.#absent.set(id, rounds - 1);
     }
     const plans = planAnnouncements(assigned(), nodeId, this.#absent);

@@ -52,16 +52,6 @@ export function planAnnouncements(
   return plans;
 }
 
-/**
- * Whether the node is known to have forwarding entries for per-node MAC addresses. A downgraded node deletes them, and
- * is recognized by its lack of a `probeMtu`.
- */
-export function supportsNodeMacs(set: Pick<AssignmentSet, "endpoint">, nodeId: string): boolean {
-  return [...set.endpoint.values()].some(
-    (assignment) => assignment.nodeId === nodeId && assignment.probeMtu,
-  );
-}
-
 function pairOf(from: EndpointAssignment, to: EndpointAssignment): [string, Pair] {
   return [`${from.taskId}/${to.taskId}`, { source: neighbourOf(from), target: neighbourOf(to) }];
 }

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { makeFolderDurably, syncFolder, writeFileAtomic } from "../../base/atomic-file.ts";
 import { errnoCode, failedPrecondition, isClusterError } from "../../base/errors.ts";
 import { readJsonRecord } from "../../base/json-record.ts";
+import { checkNotDockerVolume } from "./docker-volumes.ts";
 import { exists, ifPresent } from "./files.ts";
-import { checkNotDockerVolume } from "./older-versions/dockers-volumes.ts";
 import type { Trash } from "./trash.ts";
 import { isVolumeName, needsMount, type Volume } from "./volume.ts";
 

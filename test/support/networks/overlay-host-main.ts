@@ -74,7 +74,7 @@ const calls: Calls = {
       .portHolders()
       .map(({ port, program }) => `${port} ${program}`),
   async removeAll() {
-    await must(running, "dns").dns.drain(0);
+    await must(running, "dns").dns.drain();
     await overlay().removeAll();
     await must(running, "firewall").firewall.stop();
   },

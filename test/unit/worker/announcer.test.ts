@@ -57,7 +57,7 @@ describe("the tasks to which a node announces its own", () => {
 describe("the announcements of a node", () => {
   function setUp() {
     const clock = new FakeClock();
-    const world = { set: setOf([web, { ...db, probeMtu: 1500 }]), hasRules: true, openLinks: 0 };
+    const world = { set: setOf([web, db]), hasRules: true, openLinks: 0 };
     const macs: string[] = [];
     const announcer = new Announcer({
       nodeId: "a",
@@ -90,14 +90,6 @@ describe("the announcements of a node", () => {
     assert.deepEqual(await sentIn(10_000), [nodeMac]);
     assert.equal((await sentIn(10_000)).at(-1), taskMac);
     assert.deepEqual([await sentIn(10_000), world.openLinks], [[], 0]);
-  });
-
-  it("are taken back at once if the other node returns with a version that would lose the frames", async () => {
-    const { announcer, world, sentIn } = setUp();
-    world.set = setOf([web, db, { nodeId: "c", probeMtu: 1500 }]);
-    assert.deepEqual(await sentIn(5_000), [nodeMac]);
-    announcer.setAbsent([]);
-    assert.deepEqual(await sentIn(600), [taskMac]);
   });
 
   it("are taken back when the task ends", async () => {

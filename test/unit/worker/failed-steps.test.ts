@@ -115,7 +115,6 @@ describe("a container whose task a new daemon does not know", () => {
         },
         networking: { restore() {}, detach: steps.step("release the addresses") },
         overlay: { sandboxes: () => [] },
-        log,
       }),
     );
 

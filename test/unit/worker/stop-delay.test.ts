@@ -56,7 +56,7 @@ describe("the stop delay of a task", () => {
       want: 3_000,
     },
     {
-      name: "follows the task's labels under an older leader",
+      name: "follows the task's labels if a stored assignment has no delay",
       given: { labels: traefik, service: {} },
       want: 25_000,
     },

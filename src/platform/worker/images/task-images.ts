@@ -80,7 +80,7 @@ export class TaskImages {
   /** Whether any node has the image. Throws ABORTED if the leader does not respond. */
   async isInCluster(reference: string): Promise<boolean> {
     if (this.#deps.images.find(reference) !== undefined) return true;
-    return ((await this.#locate({ reference, isInquiry: true }))?.holders.length ?? 0) > 0;
+    return (await this.#locate({ reference, isInquiry: true })).holders.length > 0;
   }
 
   /**
@@ -128,18 +128,17 @@ export class TaskImages {
     const { images, catalog, log } = this.#deps;
     const { reference, auth, signal, onProgress } = request;
     const firstLookup = await this.#locate({ reference });
-    const logins = { delegated: firstLookup?.registryAuth || undefined, stored: auth };
+    const logins = { delegated: firstLookup.registryAuth || undefined, stored: auth };
     const pull = (name: string) =>
       withLogin(logins, (login) =>
         images.pull(name, { auth: login, signal, onProgress, isForTask: true }),
       );
-    const registryDigest =
-      firstLookup && (await this.#resolveAtRegistry(request, firstLookup, logins));
+    const registryDigest = await this.#resolveAtRegistry(request, firstLookup, logins);
     const located = registryDigest
       ? await this.#locate({ reference, digest: registryDigest })
       : firstLookup;
     // Without a digest, other nodes cannot be asked for the image.
-    if (!located?.digest) return await pull(reference);
+    if (located.digest === "") return await pull(reference);
     const { digest } = located;
     const pinned = imageKey(reference).digest === "" ? `${reference}@${digest}` : reference;
     const local = images.find(reference);
@@ -190,12 +189,10 @@ export class TaskImages {
     return await resolve(shortDeadline, lookupRetryTimeoutMs).catch(() => undefined);
   }
 
-  /** Undefined when the leader does not share images. */
-  async #locate(request: LocateImageRequestInput): Promise<LocateImageResponse | undefined> {
+  async #locate(request: LocateImageRequestInput): Promise<LocateImageResponse> {
     try {
       return await this.#deps.catalog.locateImage(request);
     } catch (cause) {
-      if (isClusterError(cause, "UNIMPLEMENTED")) return undefined;
       const text = `cannot ask the leader for image ${request.reference}: ${errorMessage(cause)}`;
       throw new ClusterError("ABORTED", text, { cause });
     }

@@ -14,7 +14,7 @@ import { newLabelsOf } from "./managed-mounts.ts";
 
 export interface NamingDeps {
   readonly volumes: Volumes;
-  readonly runtime: Pick<ContainerRuntime, "find" | "spec" | "recordMounts">;
+  readonly runtime: Pick<ContainerRuntime, "find" | "spec" | "amendSpec">;
   readonly log: Logger;
 }
 
@@ -65,5 +65,5 @@ export async function renameToManagedVolume(
     .mounts.map((mount) =>
       mount.volume === anonymous ? { ...mount, volume: copy.name, source: copy.dataPath } : mount,
     );
-  await runtime.recordMounts(containerId, mounts);
+  await runtime.amendSpec(containerId, { mounts });
 }

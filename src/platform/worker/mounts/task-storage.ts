@@ -6,7 +6,7 @@ import { hasOutdatedFile } from "../managed/managed-files.ts";
 import { ManagedFolders } from "../managed/managed-folders.ts";
 import type { NamingDeps } from "../managed/name-volume.ts";
 import { ShutdownWrites, type ShutdownWritesDeps } from "../managed/shutdown-writes.ts";
-import { FilesInMemory } from "../older-versions/files-in-memory.ts";
+import { TmpfsFiles } from "../managed/tmpfs-files.ts";
 import { TaskVolumes } from "../volumes/task-volumes.ts";
 import { TaskFiles, type TaskFilesDeps } from "./task-files.ts";
 
@@ -20,7 +20,7 @@ export function createTaskStorage(
   const files = new TaskFiles(deps);
   const folders = new ManagedFolders({ ...deps, taskVolumes: volumes });
   const shutdownWrites = new ShutdownWrites(deps);
-  const inMemory = new FilesInMemory(deps, (task, signal) => files.filesOf(task, signal));
+  const tmpfsFiles = new TmpfsFiles(deps, (task, signal) => files.filesOf(task, signal));
   return {
     prepare(request, task, user, signal) {
       const prepare = async (mountRequest: PrepareMounts) =>
@@ -54,17 +54,17 @@ export function createTaskStorage(
         await prepareAgain();
       }
     },
-    whileRunning: (task, signal) => void inMemory.keepSaving(task, signal),
+    whileRunning: (task, signal) => void tmpfsFiles.keepSaving(task, signal),
     conflictsOf: (id) => files.conflictsOf(id),
     mayRestart: (task, mounts) => volumes.mayRestart(task, mounts),
     async beforeRestart(task) {
       deps.volumes.users.markStarted(containerIdOf(task.id));
-      await inMemory.save(task);
+      await tmpfsFiles.save(task);
     },
     beforeStop: (task) => shutdownWrites.beforeStop(task),
     abandon: (id) => deps.volumes.abandon(id),
     async release(id, ended) {
-      if (ended) await inMemory.save(ended);
+      if (ended) await tmpfsFiles.save(ended);
       await volumes.release(id);
       files.sweep();
     },

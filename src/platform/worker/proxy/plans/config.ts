@@ -71,7 +71,7 @@ const defaultLines = [
   "option abortonclose",
   "timeout connect 1s",
   "timeout http-request 30s",
-  // For earlier versions, see `HandshakeSweeper`.
+  // For earlier versions of HAProxy, see `HandshakeSweeper`.
   ".if version_atleast(2.9)",
   "timeout client-hs 30s",
   ".endif",

@@ -49,7 +49,6 @@ export async function createPointInTimeCopy(
     passOverAll({ isLive: true, signal, ...(isFirst && { onProgress }) }),
   );
   for (const { folder } of members) await takeInventory({ ...foldersIn(folder), signal });
-  // Older leaders send each volume's own limit.
   const maxPauseMs = Math.max(...members.map(({ command }) => command().maxPauseMs));
   const limitMs = Math.max(0, maxPauseMs - pause.totalMs);
   let [atMs, sinceMs]: [number, number | undefined] = [0, undefined];

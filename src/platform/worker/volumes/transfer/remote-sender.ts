@@ -69,7 +69,7 @@ export function remoteSender(source: RemoteSource, deps: RemoteSenderDeps): Send
   };
 }
 
-/** Streams the manifest of the source node's copy, which must have `hasManifest`. Throws like `remoteSender`. */
+/** Streams the manifest of the source node's copy. Throws like `remoteSender`. */
 export async function* remoteManifest(
   { address, ...transfer }: RemoteSource,
   { peers, clock, random }: RemoteSenderDeps,

@@ -5,7 +5,10 @@ import { resolverAddress } from "../sockets/port-redirect.ts";
 
 const socketFd = 4;
 
-/** Duplicates the UDP socket that Skep 0.2.0 to 0.6.0 gave to conmon. Queries wait in it during the upgrade. */
+/**
+ * Duplicates the resolver's UDP socket if the conmon of an adopted container holds one. That socket occupies its port
+ * for as long as the container runs, and queries may wait in it.
+ */
 export async function copyConmonSocket(
   conmon: ProcessRef | undefined,
   copyFileOf: (owner: ProcessRef, fd: number) => Promise<number | undefined>,

@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
-import { beginCursor, hasCursor } from "../forward/log-cursor.ts";
+import { beginCursor, hasCursor } from "./log-cursor.ts";
 
-// For containers started by an older daemon, conmon writes to journald itself. Such logs are recognized by having no
-// cursor file (the record of how far the daemon has forwarded).
+// A log of the driver journald that has no cursor file (the record of how far the daemon has forwarded) belongs to a
+// conmon that was started to write to journald itself. Forwarding it too would duplicate its lines.
 
 export function isSentByConmon(driver: string, logPath: string): boolean {
   return driver === "journald" && !hasCursor(logPath);

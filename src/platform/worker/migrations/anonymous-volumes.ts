@@ -5,7 +5,7 @@ import { containerIdOf } from "../../../model/task-name.ts";
 import { anonymousPathsOf } from "../managed/managed-folders.ts";
 import { type NamingDeps, renameToManagedVolume } from "../managed/name-volume.ts";
 
-/** Converts the anonymous volumes of live tasks started by an older daemon into managed volumes. Never rejects. */
+/** Converts the anonymous volumes of live tasks that earlier releases started into managed volumes. Never rejects. */
 export async function migrateAnonymousVolumes(
   tasks: Iterable<Task>,
   deps: NamingDeps,

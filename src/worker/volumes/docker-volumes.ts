@@ -1,11 +1,11 @@
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { failedPrecondition } from "../../../base/errors.ts";
-import { ifPresent } from "../files.ts";
+import { failedPrecondition } from "../../base/errors.ts";
+import { ifPresent } from "./files.ts";
 
 /**
- * Throws FAILED_PRECONDITION for the folder of a volume that Docker has filled. Earlier versions accepted Docker's data
- * root as their own, and a volume that Skep takes over there would be deleted with `volume rm`.
+ * Throws FAILED_PRECONDITION for the folder of a volume that Docker has filled. A data root may be shared with Docker,
+ * and a volume that Skep takes over there would be deleted with `volume rm`.
  */
 export async function checkNotDockerVolume(folder: string): Promise<void> {
   const dockerDatabase = await ifPresent(stat(join(folder, "../metadata.db")));

@@ -1,8 +1,8 @@
-import { retry } from "../../../base/async/retry.ts";
-import { errorMessage } from "../../../base/errors.ts";
+import { retry } from "../../base/async/retry.ts";
+import { errorMessage } from "../../base/errors.ts";
 
-// The writable files of a running 0.4.0 task are saved by renaming over them. If that races with the preparation of the
-// task's successor, runc fails to mount the file.
+// Files that a running task has on a tmpfs are saved to their volume by renaming over the last copy (`TmpfsFiles`). If
+// that races with the preparation of the task's successor, runc fails to mount the file.
 const attemptsMax = 5;
 
 class ReplacedFileError extends Error {}

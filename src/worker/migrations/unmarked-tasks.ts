@@ -1,4 +1,6 @@
+import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
 import { containerIdOf } from "../../model/task-name.ts";
+import { isTerminal } from "../../model/task-state.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import { hasDockerPathSubstitute } from "../volumes/bind-source.ts";
 import type { WorkerDeps } from "../worker-options.ts";
@@ -6,13 +8,21 @@ import type { WorkerDeps } from "../worker-options.ts";
 type Deps = Pick<WorkerDeps, "runtime" | "volumes">;
 
 /** Versions before 0.6.0 did not mark the container of a task that has ended. */
-export async function markEnded(containerId: string, { runtime, volumes }: Deps): Promise<void> {
-  if (!runtime.reusable.canRerun(containerId)) return;
-  await runtime.reusable.finish(containerId);
-  await volumes.release(containerId);
+export async function markEnded(
+  set: AssignmentSet,
+  statuses: ReadonlyMap<string, TaskStatus>,
+  { runtime, volumes }: Deps,
+): Promise<void> {
+  for (const task of set.task.values()) {
+    const status = statuses.get(task.id) ?? task.status;
+    const containerId = containerIdOf(task.id);
+    if (!status || !isTerminal(status.state) || !runtime.reusable.canRerun(containerId)) continue;
+    await runtime.reusable.finish(containerId);
+    await volumes.release(containerId);
+  }
 }
 
-/** Records the disks that running tasks write to, which those older versions did not do either. */
+/** Records the disks that running tasks write to, which those versions did not do either. */
 export async function recordDisks(set: AssignmentSet, { runtime, volumes }: Deps): Promise<void> {
   const paths = [...set.task.values()]
     .filter(({ id }) => runtime.find(containerIdOf(id))?.state === "running")

@@ -12,14 +12,14 @@ import {
 } from "../../../model/mounts/managed-paths.ts";
 import { containerIdOf } from "../../../model/task-name.ts";
 import type { MountSpec } from "../../../runtime/container-spec.ts";
+import { inspectPath, statOf } from "../project-files/entry-files.ts";
 import {
   type ManagedFilesDeps,
   replaceManagedFile,
   versionOf,
   type WithFiles,
-} from "../managed/managed-files.ts";
-import { newLabelsOf } from "../managed/managed-mounts.ts";
-import { inspectPath, statOf } from "../project-files/entry-files.ts";
+} from "./managed-files.ts";
+import { newLabelsOf } from "./managed-mounts.ts";
 
 const saveEveryMs = 1_000;
 const saveTimeoutMs = 60_000;
@@ -27,8 +27,11 @@ const saveTimeoutMs = 60_000;
 type Deps = ManagedFilesDeps & { readonly log: Logger };
 type FilesOf = (task: Task, signal: AbortSignal) => WithFiles;
 
-/** Tasks started by 0.4.0 have their writable project files only on a tmpfs. This copies those files into volumes. */
-export class FilesInMemory {
+/**
+ * Copies into volumes the writable project files that a container mounts from a tmpfs. New containers mount the volumes,
+ * but the mounts of an adopted one cannot be changed, so its files are saved until it ends.
+ */
+export class TmpfsFiles {
   readonly #deps: Deps;
   readonly #filesOf: FilesOf;
   /** For each tmpfs mount: the file's project version, and its ctime at the last save. */
