@@ -49,7 +49,7 @@ export function planSites(set: Pick<UsableSet, "route" | "endpoint" | "silent">)
   const routes = rankRoutes(set.route.values()).flatMap(({ route, service, shadowedBy }) => {
     if (shadowedBy !== undefined) return [];
     const { port, isHttp2, isSticky } = route;
-    // The leader masks the allow list of some routes, so that proxies too old for their options serve nobody.
+    // A leader of the previous release masks the allow list of some routes.
     const site = withExtras(unmaskRoute(route), service);
     const page = site.errorPage;
     const backendKey = [
