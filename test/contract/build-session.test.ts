@@ -257,7 +257,7 @@ describe("the session of a build by skep", () => {
     try {
       assert.match((await bench.build(project))?.ID ?? "", /^.skep.Dockerfile\n.*dir\/sub\/c/s);
       const contexts = new Map([["more", project]]);
-      await assert.rejects(bench.build(project, { contexts }), /need skepd 0.4.0/);
+      await assert.rejects(bench.build(project, { contexts }), /named contexts and ssh need skepd/);
     } finally {
       old.close().closeAllConnections();
     }

@@ -166,7 +166,7 @@ const matchesMessage = [
   /(\b(message|err)|errorMessage\(\w+\))\??\.(includes|startsWith|endsWith|match)\(\s*["`/]/i,
   /\.(message|err) [!=]== ("\w+ |\w+Message\b)/i,
 ];
-/** The first file reads older nodes and dockerd. The others read the kernel, Node, libraries and other programs. */
+/** The first file reads dockerd. The others read the kernel, Node, libraries and other programs. */
 const mayMatchMessages = [
   "platform/manager/monitoring/history/store/segment-files.ts",
   "api/syntax/reasons/from-texts.ts",

@@ -1,5 +1,5 @@
 /**
- * The faults of a node's disk. Each is reported as an exhausted resource, so that older managers also avoid the node.
+ * The faults of a node's disk. Each is reported as an exhausted resource, so that the scheduler avoids the node.
  */
 export const diskFaults = ["read-only disk", "failing disk", "stalled disk"] as const;
 

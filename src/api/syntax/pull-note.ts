@@ -1,7 +1,6 @@
 import { formatBytes } from "../../base/size.ts";
 
 // Pull progress is reported in a task's error text, because Docker clients show only that field, cut to 30 characters.
-// Older Skep clients recognize these notes by their prefix.
 
 /** A transfer counts as stalled after this long without new bytes. */
 const stalledMs = 15_000;

@@ -22,6 +22,6 @@ export const volumeSettingsIn = (labels: Labels) => ({
   restoreAfter: labels[backupLabels.restoreAfter],
 });
 
-/** Whether the labels mention automatic restores, which older versions do not know. */
+/** Whether the labels mention automatic restores. */
 export const hasRestoreLabels = (labels: Labels): boolean =>
   backupLabels.restoreAfter in labels || backupLabels.maxLoss in labels;

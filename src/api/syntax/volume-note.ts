@@ -1,4 +1,4 @@
-/** The prefix of every task status note about a volume. Older clients recognize these notes by it. */
+/** The prefix of every task status note about a volume. */
 export function volumeNotePrefix(volumeId: string): string {
   return `volume ${volumeId}`;
 }

@@ -6,7 +6,7 @@ export interface BuildLineJson {
     ID: string;
     BuildKey?: string;
     Architecture?: string;
-    /** In a dry run: the deployed image's build key has the format of an older version. */
+    /** In a dry run: the deployed image's build key has the former format, which hashes all files on disk. */
     HasFormerKey?: boolean;
   };
   error?: string;

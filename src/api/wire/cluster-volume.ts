@@ -12,7 +12,7 @@ export interface ClusterVolumeJson {
   Size: number;
   /** The services that mount the volume, followed by other containers that do. */
   Users: string[];
-  /** The database services that write to the volume. Absent if there are none, or the leader is too old to say. */
+  /** The database services that write to the volume. Absent if there are none. */
   Databases?: string[];
   /** If the volume holds a writable project file of a removed service, that service's name. */
   FileOfRemoved?: string;

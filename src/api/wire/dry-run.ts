@@ -9,10 +9,10 @@ export interface DryRunServiceJson {
   Unplaced: { Count: number; Explanation: string }[];
   /** The error with which the service would be refused; "" when it is valid. */
   Refusal: string;
-  /** The warnings that its creation or update would give. Older daemons leave out this field and the next. */
-  Warnings?: string[];
+  /** The warnings that its creation or update would give. */
+  Warnings: string[];
   /** What would happen to its volumes, such as "volume shop_db stays on node host2". */
-  VolumeNotes?: string[];
+  VolumeNotes: string[];
 }
 
 /** The response of POST /services/dry-run. */
@@ -20,6 +20,6 @@ export interface DryRunResponseJson {
   Services: DryRunServiceJson[];
   /** Names of secrets that exist with different data. */
   ChangedSecrets: string[];
-  /** Absent if there are none, and with older managers. */
+  /** Absent if there are none. */
   Findings?: GuardFindingJson[];
 }

@@ -1,6 +1,6 @@
 /** One line of GET /events. */
 export interface EventJson {
-  /** For old clients. Only events of containers and images have these three fields. */
+  /** For old Docker clients. Only events of containers and images have these three fields. */
   status?: string;
   id?: string;
   from?: string;

@@ -88,7 +88,7 @@ export interface GroupMetricsJson extends MetricsRowJson {
 }
 
 export interface ServiceMetricsJson extends GroupMetricsJson {
-  /** Such as "running", "down" or "completed". Absent if the leader is too old to say. */
+  /** Such as "running", "down" or "completed". Absent in the metrics of a past time. */
   readonly State?: string;
   /** The task that uses the largest share of its memory limit, such as "web.2". Absent without a limit. */
   readonly NearestLimit?: { readonly Task: string; readonly Share: number };
@@ -99,7 +99,7 @@ export interface NodeMetricsJson extends GroupMetricsJson {
   readonly State: string;
   readonly TotalCPUs: number;
   readonly TotalMemoryBytes: number;
-  /** The whole machine, whereas `Usage` covers only tasks. Absent if the node is not reporting, or is too old. */
+  /** The whole machine, whereas `Usage` covers only tasks. Absent if the node is not reporting. */
   readonly Host?: HostJson;
   /** The node's pressure conditions, such as "node-load" (api/syntax/node-pressure.ts). Absent if there are none. */
   readonly Strains?: readonly string[];
@@ -125,8 +125,7 @@ export interface ClusterMetricsJson {
   /** Running tasks. If there are too many for one response, those that use the most CPU. */
   readonly Tasks: readonly TaskMetricsJson[];
   readonly OmittedTasks: number;
-  /** Absent in the responses of older daemons. */
-  readonly Volumes?: readonly VolumeMetricsJson[];
+  readonly Volumes: readonly VolumeMetricsJson[];
 }
 
 /** One value for each of the `Times`; null where nothing was measured. */

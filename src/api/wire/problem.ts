@@ -13,8 +13,8 @@ export interface ProblemJson {
   readonly Stack: string;
   /** One line that names the object. */
   readonly Text: string;
-  /** "critical" if clients or data are affected now, or the swarm cannot act. Older daemons omit it. */
-  readonly Severity?: "critical" | "warning";
+  /** "critical" if clients or data are affected now, or the swarm cannot act. */
+  readonly Severity: "critical" | "warning";
   /** Set for a critical problem whose service or site does not serve at all. */
   readonly IsOutage?: boolean;
   /**

@@ -14,8 +14,8 @@ export interface FilesQueryJson {
 export interface FilesFoundJson {
   /** For each key the id of its image, or "" if the archive must be sent. */
   readonly Images: readonly string[];
-  /** The requested `Archives` that exist in the stack with different data. Older daemons omit it. */
-  readonly Different?: readonly PresentArchiveJson[];
+  /** The requested `Archives` that exist in the stack with different data. */
+  readonly Different: readonly PresentArchiveJson[];
 }
 
 export interface PresentArchiveJson {

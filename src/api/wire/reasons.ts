@@ -3,7 +3,7 @@ import { isPull, type TaskReasonKind, type UpdateReasonInfo } from "../syntax/re
 import type { ServiceJson } from "./service.ts";
 import type { TaskJson } from "./task.ts";
 
-/** Why a task waits or was rejected. Falls back on parsing the status text of dockerd and older daemons. */
+/** Why a task waits or was rejected. Falls back on parsing the status text of dockerd. */
 export function taskReason({ Status }: TaskJson): TaskReasonKind | undefined {
   const { Reason, State = "new", Message = "", Err = "" } = Status;
   return Reason ?? taskReasonFromTexts(State, Message, Err)?.kind;
@@ -16,7 +16,7 @@ export function pullNoteOf(task: TaskJson): string | undefined {
   return State === "preparing" ? Err : Message;
 }
 
-/** Why an update waits, was paused or was rolled back. Falls back on parsing the status text. */
+/** Why an update waits, was paused or was rolled back. Falls back on parsing the status text of dockerd. */
 export function updateReason({ UpdateStatus }: ServiceJson): UpdateReasonInfo | undefined {
   const { Reason, Message = "" } = UpdateStatus ?? {};
   if (Reason === undefined) return updateReasonFromText(Message);

@@ -56,7 +56,7 @@ export interface OutdatedProxyJson {
 export interface RouteListJson {
   Routes: RouteJson[];
   Proxies: ProxyJson[];
-  /** Omitted if there are none. Nodes that are too old to report their routes are never listed. */
+  /** Omitted if there are none. */
   OutdatedProxies?: OutdatedProxyJson[];
   Warnings: string[];
 }

@@ -223,8 +223,7 @@ export interface ServiceHealthJson {
   Problem: string;
   /** The last task of a slot that has not completed and will not be restarted, or "". */
   GivenUpTaskID: string;
-  /** Older leaders omit it. */
-  Blocker?: BlockerJson | null;
+  Blocker: BlockerJson | null;
 }
 
 /** What keeps a service from making progress. See `Blocker` in blockers.proto. */
@@ -255,10 +254,10 @@ export interface ServiceJson extends ObjectJson {
   Stopped?: boolean;
   /** Not part of Docker's API: set while the service has an autoscaling policy. */
   Autoscale?: AutoscaleJson;
-  /** Not part of Docker's API, and older daemons omit it. */
+  /** Not part of Docker's API. */
   Database?: DatabaseJson;
   ServiceStatus?: { RunningTasks: number; DesiredTasks: number; CompletedTasks: number };
-  /** Not part of Docker's API, and older daemons omit it. */
+  /** Not part of Docker's API. */
   Standing?: ServiceHealthJson;
   JobStatus?: { JobIteration: VersionJson; LastExecution?: string };
 }

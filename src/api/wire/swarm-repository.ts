@@ -34,8 +34,8 @@ export interface RepositoryJson {
   /** Why the snapshots cannot be listed. */
   ListError?: string;
   Check?: RepositoryCheckJson;
-  /** The backup status of images that are in use and in no registry. Older daemons do not back up images. */
-  Images?: { Needed: number; Saved: number; Errors: string[] };
+  /** The backup status of images that are in use and in no registry. */
+  Images: { Needed: number; Saved: number; Errors: string[] };
 }
 
 /** The body of POST /swarm/repository/list. The restore request includes these fields too. Keys are base64. */

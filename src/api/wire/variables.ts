@@ -7,11 +7,9 @@ export type ValuesJson = Readonly<Record<string, string>>;
 
 /** What `skep env` has stored for a stack. */
 export interface StoredJson {
-  /**
-   * Single values, which override all files. Clients without the feature "env-files" store imported values here too.
-   */
+  /** Single values, which override all files. */
   readonly Stored: ValuesJson;
-  /** Absent while any manager lacks the feature "env-files", and in releases made by a client that lacks it. */
+  /** Absent in the inputs of a release that recorded none. */
   readonly Imports?: ImportsJson | undefined;
 }
 
@@ -23,6 +21,8 @@ export interface ImportsJson {
    */
   readonly Marks: ValuesJson;
 }
+
+export const noImports: ImportsJson = { Files: [], Marks: {} };
 
 export interface ImportedFileJson {
   /** "dotenv" interpolates the compose files; "env" is only referenced by them; "values" overrides all files. */
@@ -56,6 +56,7 @@ export interface VariableChangeJson {
 
 /** The response of GET /stacks/{name}/variables/values: what a client needs to read the stack's compose files. */
 export interface StackValuesJson extends StoredJson {
+  readonly Imports: ImportsJson;
   /** Changes whenever the current release or the variables change, and with every manual change. */
   readonly Revision?: string | undefined;
   /** The number of the current release (the last successful deploy), or 0. */
@@ -122,7 +123,7 @@ export interface InputFileJson {
   readonly Kind: string;
   /** Relative to the folder. */
   readonly Path: string;
-  /** For an env file: the checkout's own copy. Older clients record it with the imported lines merged in. */
+  /** For an env file: the checkout's own copy. Inputs without `Imports` have the imported lines merged in. */
   readonly Text: string;
   /** The source of an env file's lines: "git", the checkout that last changed them, or "" if it is unknown. */
   readonly Owner: string;

@@ -1,7 +1,6 @@
 import type { Command } from "commander";
 import type { AdoptionItemJson, AdoptionLineJson } from "../../api/wire/adoption.ts";
 import { linesOf } from "../../client/connection/lines-of.ts";
-import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import type { OpenSession, Session } from "../session.ts";
 import { itemText, nextStep } from "./adopt-texts.ts";
 
@@ -18,9 +17,7 @@ export function addAdoptCommand(program: Command, open: OpenSession): void {
 async function adopt(session: Session, name: string, secrets: boolean): Promise<void> {
   const resumeHint = `run "skep adopt ${name}" again to continue`;
   session.setUnfinished?.(resumeHint);
-  const response = await session.client.swarm
-    .adopt({ name, secrets, signal: session.interrupted })
-    .catch(explainOldDaemon("skep adopt"));
+  const response = await session.client.swarm.adopt({ name, secrets, signal: session.interrupted });
   // Keyed by display text, so that each item is printed once. Failures are reported together at the end.
   const items = new Map<string, AdoptionItemJson>();
   for await (const line of linesOf(response)) {

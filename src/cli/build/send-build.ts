@@ -1,6 +1,5 @@
 import { stat } from "node:fs/promises";
 import type { Readable } from "node:stream";
-import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { BuildLineJson } from "../../api/wire/build.ts";
 import { folderContext, imageContextPrefix } from "../../api/wire/build-session.ts";
 import { ClusterError, invalidArgument } from "../../base/errors.ts";
@@ -24,7 +23,7 @@ export interface BuildCall extends Pick<LocalContext, "view" | "onList"> {
   readonly isLocal?: boolean;
 }
 
-/** HTTP statuses from a daemon without build sessions (404), or behind a proxy that drops connection upgrades (426). */
+/** HTTP statuses from dockerd, which has no build sessions (404), or from a daemon behind a proxy that drops connection upgrades (426). */
 const sessionUnsupportedStatuses = [404, 426];
 
 /** Builds an image on the daemon, streams the log to `onOutput`, and resolves with the image's metadata. */
@@ -99,7 +98,8 @@ async function sendAsArchive(
   context: LocalContext,
 ): Promise<Readable> {
   if (contexts.size > 0 || ssh.length > 0) {
-    const message = `named contexts and ssh need skepd ${firstVersion("build-sessions")} or later, and any proxy before it must pass on upgrades of connections`;
+    const message =
+      "named contexts and ssh need skepd, and any proxy before it must pass on upgrades of connections";
     throw new ClusterError("UNIMPLEMENTED", message);
   }
   const { packContext } = await import("./pack-context.ts");

@@ -77,13 +77,11 @@ export async function buildAsClone(
   const isCacheHit = dryRunResult.ID !== "";
   if (isCacheHit && ![...hidden].some((path) => isFreshInstall(files.checkoutDeploy, path)))
     return needsTag ? await send({ ...call, view: cleanView }) : dryRunResult;
-  // Legacy build keys were computed from the files on disk, so also look the image up without the view.
-  const mayHaveLegacyKey =
-    suppliedNotes.length === 0 &&
-    !files.checkoutDeploy.isPreview &&
-    (dryRunResult.HasFormerKey || dryRunResult.BuildKey === undefined);
-  const legacyResult = mayHaveLegacyKey ? await send({ ...call, query: dryRunQuery }) : undefined;
-  if (legacyResult?.ID) return withInputsOf(dryRunResult, legacyResult);
+  // Build keys of the former format hash the files on disk, so also look the image up without the view.
+  if (dryRunResult.HasFormerKey && suppliedNotes.length === 0 && !files.checkoutDeploy.isPreview) {
+    const found = await send({ ...call, query: dryRunQuery });
+    if (found.ID) return withInputsOf(dryRunResult, found);
+  }
   for (const { directory } of reads.keys()) files.checkMissingFiles(image, directory);
   const view = hidden.size > 0 ? { ...cleanView, name: "whole", isHidden: isWithheld } : cleanView;
   return withInputsOf(dryRunResult, await send({ ...call, view }));

@@ -78,11 +78,8 @@ export async function packMounts(
   const { Different } = await queryAndRecordImages({ Keys: newKeys(localMounts), Archives });
   const mounts: PackedMount[] = [];
   for (const mount of localMounts) {
-    const storedArchive = Different?.find(({ Name }) => Name === secretNameOf(stack, mount.source));
-    // An older manager omits `Different` and only compares bytes, so send it the local files unmerged.
-    if (Different === undefined && mount.entries)
-      mounts.push({ ...mount, packed: pack(mount.source, mount.entries, disk) });
-    else if (storedArchive && checkoutDeploy)
+    const storedArchive = Different.find(({ Name }) => Name === secretNameOf(stack, mount.source));
+    if (storedArchive && checkoutDeploy)
       mounts.push(await mergeWithStoredArchive(mount, storedArchive, checkoutDeploy, deps));
     else mounts.push(mount);
   }

@@ -1,6 +1,5 @@
 import type { Command } from "commander";
 import type { FailureJson } from "../../api/wire/problem.ts";
-import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { jsonOption } from "../output/json-option.ts";
 import { formatAge, parseTime, shortId } from "../output/units.ts";
 import type { OpenSession } from "../session.ts";
@@ -16,9 +15,7 @@ export function addServiceFailures(service: Command, open: OpenSession): void {
     .addOption(jsonOption())
     .action(async (name: string, { json }: { json?: boolean }) => {
       const session = open();
-      const failures = await session.client.services
-        .failures(name)
-        .catch(explainOldDaemon("skep service failures"));
+      const failures = await session.client.services.failures(name);
       if (json === true) return session.print(JSON.stringify(failures, undefined, 4));
       const texts = failures.map((failure) => failureText(failure, session.now()));
       session.print(texts.join("\n\n") || `No task of ${name} has failed.`);

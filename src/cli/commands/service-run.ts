@@ -1,7 +1,4 @@
 import type { Command } from "commander";
-import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
-import { ClusterError } from "../../base/errors.ts";
-import { hasStatus } from "../../client/routes/api-error.ts";
 import { resolveChoices } from "../../project/plan/resolve-images.ts";
 import { shellWords } from "../../project/values/shell-words.ts";
 import { invalid, parseChoice } from "../../project/values/values.ts";
@@ -103,11 +100,6 @@ async function run(
     Entrypoint: entrypoint,
     ...processRequestFields(command, options),
   };
-  const { Id } = await client.services.run(service, body).catch(async (error) => {
-    if (!hasStatus(error, 404)) throw error;
-    await client.services.inspect(service); // Throws if the 404 was for the service, not the API route.
-    const text = `this daemon has no one-off tasks: it needs Skep ${firstVersion("one-off-tasks")} or later`;
-    throw new ClusterError("UNIMPLEMENTED", text);
-  });
+  const { Id } = await client.services.run(service, body);
   return await attachToRun(session, Id, body);
 }

@@ -18,7 +18,7 @@ import {
   printList,
   withListFlags,
 } from "../session.ts";
-import { listExpiriesIfSupported } from "../stacks/older-versions/expiries.ts";
+import { listExpiries } from "../stacks/expiries.ts";
 import { type Column, checkFormat, formatHelp } from "../text/list.ts";
 import { timeText } from "../volumes/back-up-volume.ts";
 import { printServices } from "./service.ts";
@@ -48,7 +48,7 @@ export function addStackLists(stack: Command, open: OpenSession): void {
       const filters = filterQuery([], { label: [stackLabel] });
       const [services, expiries] = await Promise.all([
         session.client.services.list({ filters }),
-        listExpiriesIfSupported(session),
+        listExpiries(session),
       ]);
       const rows = stackRows(services, expiries).filter(([name = ""]) =>
         parts.every((part) => name.includes(part)),

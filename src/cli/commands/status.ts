@@ -2,7 +2,6 @@ import type { Command } from "commander";
 import type { ProblemJson, ProblemsJson } from "../../api/wire/problem.ts";
 import { elapsedInWords } from "../../base/elapsed.ts";
 import { clausesOf } from "../../base/message-layout.ts";
-import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { problemGroups } from "../output/problem-groups.ts";
 
 import { printFormatted } from "../output/problem-report.ts";
@@ -18,7 +17,7 @@ export function addStatusCommand(program: Command, open: OpenSession): void {
     .option("-f, --format <format>", "json, or a Go template: '{{len .Problems}}'")
     .action(async ({ format = "" }: { format?: string }) => {
       const session = open();
-      const load = () => session.client.swarm.problems().catch(explainOldDaemon("skep status"));
+      const load = () => session.client.swarm.problems();
       const { Problems } = await printFormatted(session, format, load, (report) =>
         statusText(report, session.now()),
       );
@@ -47,7 +46,7 @@ function statusText({ Problems, Silences = [] }: ProblemsJson, nowMs: number): s
 /** Related problems are drawn as branches of the first one in their group. Each piece of advice gets its own row. */
 function problemTable(problems: readonly ProblemJson[], nowMs: number): string {
   const rows = problemGroups(problems).flatMap((group) =>
-    group.flatMap(({ Kind, Severity = "-", Since, SilencedUntil, Text }, index) => {
+    group.flatMap(({ Kind, Severity, Since, SilencedUntil, Text }, index) => {
       const [summary, ...advice] = clausesOf(Text);
       const branch = index === 0 ? "" : "\\_ ";
       return [

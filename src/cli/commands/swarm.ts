@@ -14,11 +14,9 @@ import { addCaCommand, type CaFlags, externalCaHelp, readCaFlags } from "../swar
 import { addCheckCommand } from "../swarm/swarm-check.ts";
 import { type CollectorFlags, withCollector } from "../swarm/swarm-logs.ts";
 import {
-  checkEncrypted,
   encryptedHelp,
   type NetworkFlags,
   networkLabels,
-  parseEncrypted,
   requireNetworkFlags,
   sendersHelp,
 } from "../swarm/swarm-networks.ts";
@@ -295,7 +293,6 @@ async function update(session: Session, options: UpdateOptions): Promise<void> {
   const body = { ...spec, CAConfig: { ...spec.CAConfig, ...(await readCaFlags(caFlags)) } };
   await requireNetworkFlags(session, options);
   await updateSwarm(session, swarm, body);
-  if (parseEncrypted(options.encrypted ?? false)) await checkEncrypted(session);
   session.print("Swarm updated.");
   const locked = (spec: SwarmSpecJson): boolean => spec.EncryptionConfig.AutoLockManagers;
   if (locked(body) && !locked(swarm.Spec)) await printUnlockKey(session);

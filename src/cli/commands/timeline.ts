@@ -1,7 +1,6 @@
 import type { Command } from "commander";
 import type { TimelineJson } from "../../api/wire/history.ts";
-import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
-import { hasStatus } from "../../client/routes/api-error.ts";
+import { isNotFound } from "../../client/routes/api-error.ts";
 import { serviceNameOf } from "../../project/names.ts";
 import { timeExamples, timeRange } from "../input/times.ts";
 import { jsonOption } from "../output/json-option.ts";
@@ -49,9 +48,7 @@ export function addTimelineCommand(program: Command, open: OpenSession): void {
       const since = range.since ?? until - daySeconds;
       const query = { since, until: range.until, node: options.node };
       const timeline = await readFirstFound(await candidateScopes(open, word, options), (scope) =>
-        session.client.swarm
-          .timeline({ ...query, ...scope })
-          .catch(explainOldDaemon("skep timeline")),
+        session.client.swarm.timeline({ ...query, ...scope }),
       );
       session.print(options.json ? JSON.stringify(timeline) : timelineText(timeline, since, until));
     });
@@ -87,7 +84,7 @@ async function readFirstFound(
     try {
       return await read(scope);
     } catch (error) {
-      if (!hasStatus(error, 404)) throw firstNotFound ?? error;
+      if (!isNotFound(error)) throw firstNotFound ?? error;
       firstNotFound ??= error;
     }
   }

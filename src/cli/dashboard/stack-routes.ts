@@ -13,19 +13,15 @@ import { diffText, placementText } from "../../project/plan/print-diff.ts";
 import { releaseContent } from "../../project/plan/release-request.ts";
 import { removeStack } from "../deploy/stack-removal.ts";
 import { showAndAwaitRelease } from "../deploy/submit.ts";
-import { tryDryRun } from "../plan/dry-run.ts";
+import { dryRun } from "../plan/dry-run.ts";
 import { makePlan, readLogins } from "../plan/make-plan.ts";
-import { deployStack } from "../rollout/deploy-stack.ts";
-import { createRelease, isReleasesUnsupported } from "../stacks/release-calls.ts";
+import { createRelease } from "../stacks/release-calls.ts";
 import { readState } from "../stacks/stack-state.ts";
 import { readMask } from "../stacks/stored-values.ts";
 import { textField } from "./fields.ts";
 import { parseDraft, readDraft, resolveDraftMounts } from "./read-draft.ts";
 import type { JsonCall, SocketCall } from "./route.ts";
 import { sessionOf } from "./session-of.ts";
-
-/** How long a service waits for its dependencies, as in `stack deploy`. */
-const waitTimeoutMs = 600_000;
 
 /** A compose file for the running stack `name`. */
 export async function stackText(call: JsonCall): Promise<string> {
@@ -45,7 +41,7 @@ export async function previewDraft(call: JsonCall): Promise<StackPreviewJson> {
 
 /**
  * Reads one message, a draft plus the `diff` that the user confirmed, then deploys it and streams the progress. Creates
- * a release like `skep deploy`, unless the swarm does not support releases.
+ * a release like `skep deploy`.
  */
 export async function deployDraft(call: SocketCall): Promise<void> {
   const { socket, signal } = call;
@@ -55,6 +51,7 @@ export async function deployDraft(call: SocketCall): Promise<void> {
   const { preview, plan, release } = await planDraft(call, draft, true);
   if (
     plan === undefined ||
+    release === undefined ||
     preview.errors.length > 0 ||
     preview.plan?.diff !== textField(body, "diff")
   ) {
@@ -65,10 +62,6 @@ export async function deployDraft(call: SocketCall): Promise<void> {
   }
   const mask = await readMask(sessionOf(call), draft.name);
   const session = sessionOf(call, (line) => socket.send(Buffer.from(`${mask(line)}\n`)));
-  if (release === undefined) {
-    const options = { ...draft, detach: true, awaitsJobs: true, quiet: true, waitTimeoutMs };
-    return await deployStack(session, plan, options);
-  }
   const created = await createRelease(session, draft.name, release, { isDryRun: false });
   await showAndAwaitRelease(session, created, {}, { plan });
 }
@@ -90,7 +83,7 @@ async function planDraft(
 ): Promise<{
   preview: StackPreviewJson;
   plan?: StackPlan;
-  release?: ReleaseRequestJson | undefined;
+  release?: ReleaseRequestJson;
 }> {
   const { model: parsed, ...problems } = readDraft(draft);
   if (problems.errors.length > 0) return { preview: problems };
@@ -100,9 +93,9 @@ async function planDraft(
   if (errors.length > 0) return { preview: { ...problems, errors } };
   // Resolve only edited image names: after a rollback, an unchanged tag still points to the bad image.
   const initialPlan = await makePlan(session, draft.name, model, "edited");
-  const result = await tryDryRun(session, initialPlan, draft.prune);
-  const plan = withChangedSecrets(initialPlan, result?.ChangedSecrets ?? []);
-  const refusals = (result?.Services ?? []).flatMap(({ Name, Refusal }) =>
+  const result = await dryRun(session, initialPlan, draft.prune);
+  const plan = withChangedSecrets(initialPlan, result.ChangedSecrets);
+  const refusals = result.Services.flatMap(({ Name, Refusal }) =>
     Refusal === "" ? [] : [`service ${Name} would be refused: ${Refusal}`],
   );
   const built = { model, images: new Map() }; // The editor builds no images.
@@ -113,25 +106,24 @@ async function planDraft(
     () => undefined,
     (cause: unknown) => cause,
   );
-  const supportsReleases = !isReleasesUnsupported(releaseError);
-  if (releaseError !== undefined && supportsReleases && refusals.length === 0)
+  if (releaseError !== undefined && refusals.length === 0)
     refusals.push(errorMessage(releaseError));
   const preview = {
     errors: refusals.map((message) => ({ message })),
     warnings: [
       ...problems.warnings,
       ...[...printed, ...plan.warnings].map((message) => ({ message })),
-      ...(result?.Findings ?? []).map(({ Text }) => ({ message: Text })),
+      ...(result.Findings ?? []).map(({ Text }) => ({ message: Text })),
     ],
     plan: {
       diff: diffText(plan, draft.prune),
-      placement: result ? placementText(result) : "This daemon cannot predict the placement.",
+      placement: placementText(result),
       hasChanges: hasChanges(plan, draft.prune),
     },
   };
   return {
     preview: maskJson(preview, await readMask(session, draft.name)),
     plan,
-    release: supportsReleases ? release : undefined,
+    release,
   };
 }

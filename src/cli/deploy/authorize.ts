@@ -153,7 +153,7 @@ async function checkRights(
     Secrets: fileRequests(stack, model.secrets).map(({ Name }) => Name),
     Configs: fileRequests(stack, model.configs).map(({ Name }) => Name),
   };
-  // Ignore other errors: older daemons lack this route, and an invalid spec is reported when the release is created.
+  // Ignore other errors: an invalid spec is reported when the release is created.
   return await session.client.stacks.checkRights(stack, intent).then(
     () => undefined,
     (error: unknown) => (hasStatus(error, 403) ? error : undefined),

@@ -1,4 +1,3 @@
-import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type {
   ReleaseCreatedJson,
   ReleaseJson,
@@ -6,7 +5,6 @@ import type {
 } from "../../api/wire/release.ts";
 import { normalizeArchitecture } from "../../base/architectures.ts";
 import { inGoUnits } from "../../base/duration.ts";
-import { requireFeature } from "../../client/connection/daemon-features.ts";
 import { pruneModeOf } from "../../project/load/locate-project.ts";
 import { scopedName } from "../../project/names.ts";
 import type { BuildOverrides } from "../../project/plan/build-flags.ts";
@@ -36,7 +34,6 @@ import type { Session } from "../session.ts";
 import { checkExpiry, checkLifetime, expiryText } from "../stacks/expiries.ts";
 import { createRelease, listReleases, throwIfReleaseInProgress } from "../stacks/release-calls.ts";
 import { listStackServices } from "../stacks/stack-state.ts";
-import { checkEncrypted } from "../swarm/swarm-networks.ts";
 import {
   authorizeDeploy,
   type DeployAuthContext,
@@ -159,12 +156,6 @@ async function runSteps(context: DeployContext): Promise<void> {
 async function readInputs({ session, flags, project, named, overrides }: DeployContext) {
   const { stack, folder, unreadOverride } = project;
   if (flags.expires) await checkExpiry(session, stack, flags.expires);
-  if (flags.renewAnonVolumes)
-    await requireFeature(
-      session.client,
-      "renewed-volumes",
-      `-V needs Skep ${firstVersion("renewed-volumes")} or later: upgrade the swarm`,
-    );
   prefetchStack(session, stack); // After checkExpiry, which may wait for the stack's removal.
   const compose = await loadProject(session, project, flags, named);
   const { warnings, lines, preview } = compose;
@@ -210,7 +201,7 @@ async function readInputs({ session, flags, project, named, overrides }: DeployC
   return {
     compose,
     targets,
-    volumeRenewal: renewalOf(flags, dependencies, compose),
+    volumeRenewal: renewalOf(flags, dependencies),
     running,
     checkoutDeploy,
     chosen,
@@ -311,12 +302,7 @@ async function awaitOutcome(
   { plan, request, recentServices }: Awaited<ReturnType<typeof planRelease>>,
   built: BuiltStack,
 ): Promise<void> {
-  if (flags.ignoreTraffic && !created.Unchanged && !created.Release.IgnoresTraffic)
-    session.warn(
-      `--ignore-traffic has no effect until the managers run Skep ${firstVersion("ignore-traffic")}`,
-    );
   if (flags.expires && !flags.dryRun) session.print(expiryText(stack, flags.expires));
-  if (plan.toEncrypt && !flags.dryRun) await checkEncrypted(session, plan.toEncrypt);
   if (!created.Unchanged) await warnOfArchitectures(session, built.images);
   const outcome = { plan, untouched: request.Untouched, recentServices: await recentServices };
   if (await showAndAwaitRelease(session, created, flags, outcome))

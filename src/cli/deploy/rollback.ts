@@ -1,5 +1,4 @@
 import { type Command, Option } from "commander";
-import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import { isReleaseInProgress } from "../../api/wire/release.ts";
 import { invalid } from "../../project/values/values.ts";
@@ -81,11 +80,6 @@ async function rollback(
       `Release ${cancelled} of stack ${stack} is not being deployed, so nothing was undone.`,
     );
   if (to === 0 && isRunning) return await undoRunningDeploy(session, newest, flags);
-  const supportsEnvFiles = Boolean(values?.Imports); // Older managers omit this field.
-  if (flags.keepVariables && !supportsEnvFiles)
-    throw new Error(
-      `--keep-variables needs Skep ${firstVersion("env-files")} or later on all managers`,
-    );
   const plan = await planRollback({ session, stack, releases, values, flags }, to);
   const created = await submitRelease(session, stack, plan.request, flags, { to: plan.to });
   await showAndAwaitRelease(session, created, flags);

@@ -1,8 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { dnsSafeKey } from "../../api/syntax/dns-safe-key.ts";
-import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import { must } from "../../base/assert.ts";
-import { failedPrecondition, invalidArgument } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { scopedName, serviceNameOf } from "../../project/names.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
@@ -18,7 +17,7 @@ import { reviewFindings } from "../guard/review-findings.ts";
 import { makePlan } from "../plan/make-plan.ts";
 import { convertProjectMounts } from "../plan/place-folders.ts";
 import { identifyProjectFolder } from "../project/git-commit.ts";
-import { loadProject, readNodeCapabilities } from "../project/load-project.ts";
+import { loadProject } from "../project/load-project.ts";
 import { openProject, type Project, type ProjectFlags } from "../project/open-project.ts";
 import { parseFiles } from "../project/read-files.ts";
 import { deployStack } from "../rollout/deploy-stack.ts";
@@ -63,11 +62,6 @@ export async function withToolService<T>(
       );
     return await run(name);
   }
-  // An older leader would not detect a second server running on the deployed service's volumes.
-  if (tool.isDeployed && !(await readNodeCapabilities(session)).managersSupportServiceInputs)
-    throw failedPrecondition(
-      `--build needs Skep ${firstVersion("service-inputs")} on all managers; upgrade them, or deploy the service first`,
-    );
   const missing = deploy ? await missingDependencies(session, tool.project, tool.key) : [];
   if (missing.length > 0) await deploy?.(missing);
   // Stdout is reserved for the command's output.
@@ -84,7 +78,7 @@ export async function withToolService<T>(
     });
     return await run(service);
   } finally {
-    // The leader removes these objects if this process cannot. Older leaders do not.
+    // The leader removes these objects if this process cannot.
     const files = (["secrets", "configs"] as const).flatMap((kind) =>
       plan[kind].map(({ request }) => [kind, request.Name] as const),
     );

@@ -1,6 +1,5 @@
-import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { ReleaseRequestJson } from "../../api/wire/release.ts";
-import { failedPrecondition, invalidArgument } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { scopedName } from "../../project/names.ts";
 import type { BuildOverrides } from "../../project/plan/build-flags.ts";
 import { imageNameOf } from "../../project/plan/plan-builds.ts";
@@ -8,7 +7,6 @@ import type { BuiltStack } from "../../project/plan/resolve-images.ts";
 import type { StackService } from "../../project/schema/stack-model.ts";
 import type { BuildOutcome } from "../../project/variables/recorded/build-records.ts";
 import { parseBuildArgs } from "../build/build-call.ts";
-import type { LoadedProject } from "../project/load-project.ts";
 
 /** The flags of a deploy that apply to the services that it names, and not to their dependencies. */
 export interface TargetFlags {
@@ -32,22 +30,12 @@ export function buildOverridesOf(
   throw invalidArgument("--no-build does not go with --build-arg, --no-cache or --pull");
 }
 
-/**
- * The request fields for `--renew-anon-volumes`. Throws if an older leader would also renew the volumes of
- * `dependencies`.
- */
+/** The request fields for `--renew-anon-volumes`. The volumes of `dependencies` are not renewed. */
 export function renewalOf(
   { renewAnonVolumes }: TargetFlags,
   dependencies: readonly string[],
-  { managersSupportServiceInputs }: Pick<LoadedProject, "managersSupportServiceInputs">,
 ): Pick<ReleaseRequestJson, "RenewVolumes" | "Dependencies"> {
-  if (!renewAnonVolumes) return {};
-  // This is a version check: the field `Dependencies` came with "service-inputs", and older managers ignore it.
-  if (dependencies.length === 0 || managersSupportServiceInputs)
-    return { RenewVolumes: true, Dependencies: dependencies };
-  throw failedPrecondition(
-    `a manager before Skep ${firstVersion("service-inputs")} would also renew the volumes of ${dependencies.join(", ")}; add --no-deps, or name those services too`,
-  );
+  return renewAnonVolumes ? { RenewVolumes: true, Dependencies: dependencies } : {};
 }
 
 /**

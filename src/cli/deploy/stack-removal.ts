@@ -15,13 +15,12 @@ import {
   warnOfRemovedStack,
 } from "../rollout/unconfirmed-stops.ts";
 import { filterQuery, formatUserError, type OpenSession, type Session } from "../session.ts";
-import { removeStackAndVolumes } from "../stacks/expiries.ts";
-import { listExpiriesIfSupported } from "../stacks/older-versions/expiries.ts";
+import { listExpiries, removeStackAndVolumes } from "../stacks/expiries.ts";
 import { removeReleases } from "../stacks/release-calls.ts";
 import { listStackServices } from "../stacks/stack-state.ts";
 import { printRetainedVariables } from "../stacks/stored-values.ts";
 import { escapeControl } from "../text/escape-control.ts";
-import { listVolumesIfSupported } from "../volumes/volume-calls.ts";
+import { listVolumes } from "../volumes/volume-calls.ts";
 
 const pollMs = 300;
 const inUseTimeoutMs = 30_000;
@@ -83,9 +82,7 @@ export async function removeStack(
     .filter(({ noun }) => noun === "service")
     .map((object) => object.name);
   const volumes =
-    serviceNames.length === 0
-      ? []
-      : await listVolumesIfSupported(session, { service: serviceNames });
+    serviceNames.length === 0 ? [] : await listVolumes(session, { service: serviceNames });
   const problems: string[] = [];
   for (const { noun, id, name: objectName } of objects) {
     session.print(`Removing ${noun} ${objectName}`);
@@ -104,10 +101,7 @@ export async function removeStack(
   );
   if (ownedVolumes.size > 0)
     session.print(`To delete it:\n  skep volume rm --cluster ${[...ownedVolumes].join(" ")}`);
-  if (
-    retainedVolumes.size > 0 &&
-    (await listExpiriesIfSupported(session)).some(({ Stack }) => Stack === name)
-  )
+  if (retainedVolumes.size > 0 && (await listExpiries(session)).some(({ Stack }) => Stack === name))
     session.print("The stack's own volumes still expire; `skep stack ls` says when.");
   await printRetainedVariables(session, name);
   if (!detach) await waitForEnd(session, name);
@@ -155,9 +149,7 @@ async function printNothingFound(session: Session, name: string): Promise<void> 
 async function removeWithVolumes(session: Session, name: string): Promise<void> {
   const serviceNames = (await listStackServices(session, name)).map(({ Spec }) => Spec.Name);
   const mounted =
-    serviceNames.length === 0
-      ? []
-      : await listVolumesIfSupported(session, { service: serviceNames });
+    serviceNames.length === 0 ? [] : await listVolumes(session, { service: serviceNames });
   const before = await describeResources(session, name, mounted);
   await removeStackAndVolumes(session, name);
   await warnOfRemovedStack(session, name);
@@ -180,7 +172,7 @@ async function describeResources(
   mounted: readonly { ID: string }[],
 ): Promise<Set<string>> {
   const objects = await listStackObjects(session, name);
-  const volumes = (await listVolumesIfSupported(session, {})).filter(
+  const volumes = (await listVolumes(session, {})).filter(
     ({ ID, Labels, State }) =>
       State !== "removing" &&
       (Labels[stackLabel] === name || mounted.some((volume) => volume.ID === ID)),

@@ -4,7 +4,7 @@ import type { ServiceHealthJson } from "../../api/wire/service.ts";
 export type StartOutcome = "done" | "waiting" | "failed";
 
 export interface StartState {
-  /** Absent with older daemons. `GivenUpTaskID` names a failed task that will not be restarted. */
+  /** Absent if the leader has not evaluated the service. `GivenUpTaskID` names a failed task that will not be restarted. */
   readonly status:
     | Pick<ServiceHealthJson, "State" | "Completed" | "Wanted" | "GivenUpTaskID">
     | undefined;

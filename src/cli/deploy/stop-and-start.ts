@@ -3,7 +3,6 @@ import { parse } from "yaml";
 import type { NodeJson } from "../../api/wire/node.ts";
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
-import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { serviceNameOf } from "../../project/names.ts";
 import { type ChangeGuardFlags, withChangeGuardFlags } from "../guard/choose-action.ts";
 import { guardShutdown } from "../guard/guarded-writes.ts";
@@ -115,7 +114,7 @@ async function stopOrStart(
     const group = candidates.filter((name) => !skipped.includes(name));
     for (const name of group) {
       const post = () => session.client.services[verb](name, extras);
-      await withRetry(session, post).catch(explainOldDaemon(`skep stack ${verb}`));
+      await withRetry(session, post);
       session.print(`${verb === "stop" ? "Stopping" : "Starting"} service ${name}`);
     }
     for (const name of flags.detach ? [] : group) {

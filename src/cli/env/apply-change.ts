@@ -26,7 +26,6 @@ import {
 import { planValues } from "../plan/plan-values.ts";
 import { listServicesWithStatus } from "../stacks/stack-state.ts";
 import { doneText, editNotes, heldJobNotes, planNotes } from "./change-texts.ts";
-import { checkStorable } from "./older-versions/refusals.ts";
 
 export interface ChangeFlags extends ReleaseFlags {
   /** False for `--no-deploy`. */
@@ -75,7 +74,6 @@ export async function applyChange(
       ? `Stack ${stack} has ${command.names.join(", ")} unset already.`
       : doneText(stack, command, flags.dryRun ?? false);
   if (plan === undefined || "blocker" in plan) {
-    checkStorable(command, values, plan?.blocker);
     if (!flags.dryRun)
       await session.client.variables.change(stack, { ...change, Client: clientName() });
     session.print(`${doneMessage} The next \`skep deploy\` applies that.`);
@@ -119,7 +117,6 @@ export async function applyChange(
 // after, `next` is the new stored state, and `change` is the request that stores it. Throws if a size limit is
 // exceeded.
 function planEdit({ stack, values }: EnvTarget, command: EnvCommand) {
-  // `Imports` is undefined with older managers, and must then stay undefined in requests.
   const { Stored, Imports, Inputs: from = noInputs, Release, Revision } = values;
   const edit = editOf(command, values, from.Files);
   const next = applyStoredEdit(values, edit);
@@ -135,7 +132,7 @@ function planEdit({ stack, values }: EnvTarget, command: EnvCommand) {
         : requestedNames;
     return {
       ...finalizeInputs(stack, inputs, Changed),
-      Imports: Imports && inputs.Imports,
+      Imports: inputs.Imports,
       Changed,
       BasedOn: Release,
     };
@@ -145,7 +142,7 @@ function planEdit({ stack, values }: EnvTarget, command: EnvCommand) {
       Object.entries(next.Stored).filter(([name, value]) => Stored[name] !== value),
     ),
     Unset: Object.keys(Stored).filter((name) => !Object.hasOwn(next.Stored, name)),
-    Imports: Imports && next.Imports,
+    Imports: next.Imports,
     Revision,
   };
   const changesStore = !isDeepStrictEqual([Stored, Imports], [next.Stored, change.Imports]);

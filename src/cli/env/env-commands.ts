@@ -18,7 +18,6 @@ import { formatHelp } from "../text/list.ts";
 import { applyChange, type ChangeFlags, type EnvTarget } from "./apply-change.ts";
 import { type ImportFlags, readEnvImport } from "./import-file.ts";
 import { listVariables } from "./list-variables.ts";
-import { explainOldSwarm } from "./older-versions/refusals.ts";
 import { readVariableArguments } from "./parse-values.ts";
 
 type Flags = ChangeFlags & ProjectFlags;
@@ -96,8 +95,7 @@ async function runEnvChange(
     const { values } = target;
     const command = commandFor(target);
     // `Marks` records the last `env set` or `env unset` of each variable, including removed ones.
-    const isEmpty =
-      storedNames(values).length + Object.keys(values.Imports?.Marks ?? {}).length === 0;
+    const isEmpty = storedNames(values).length + Object.keys(values.Imports.Marks).length === 0;
     if (command.kind === "clear" && isEmpty) {
       await warnIfUnknown(session, "stack", stack);
       return session.print(`Stack ${stack} has no stored variables.`);
@@ -135,7 +133,7 @@ function unsetCommand(
   const known = [
     // After a rollback, the services may have a variable that is no longer stored.
     ...[values, Inputs, ...(Inputs.Earlier ?? [])].flatMap(storedNames),
-    ...Object.keys(Imports?.Marks ?? {}),
+    ...Object.keys(Imports.Marks),
     ...Inputs.Files.filter(isEnvFile).flatMap(({ Text }) => [...valuesIn(Text).keys()]),
   ];
   const unknown = names.filter((name) => !known.includes(name));
@@ -155,11 +153,7 @@ async function fetchTarget(session: Session, stack: string): Promise<EnvTarget> 
     session.client.variables.values(stack),
   ];
   await Promise.allSettled([releases, values]);
-  return {
-    stack,
-    releases: await releases.catch(explainOldSwarm),
-    values: await values.catch(explainOldSwarm),
-  };
+  return { stack, releases: await releases, values: await values };
 }
 
 async function requireStackName(flags: ProjectFlags): Promise<string> {

@@ -1,5 +1,4 @@
 import { normalize, relative, resolve } from "node:path";
-import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import { noContext } from "../../project/semantics/draft.ts";
 import { invalid } from "../../project/values/values.ts";
 import type { EnvCommand } from "../../project/variables/edit-stored.ts";
@@ -38,7 +37,7 @@ export async function readEnvImport(
   const bytes = await (file === "-"
     ? readBounded(process.stdin, displayName)
     : readFlagBytes("<file>", file));
-  const { values, warnings, text } = parseEnvFileValues(bytes, displayName);
+  const { warnings, text } = parseEnvFileValues(bytes, displayName);
   for (const warning of warnings) session.warn(warning);
   const stackInFile = valuesIn(text).get("COMPOSE_PROJECT_NAME") || undefined;
   const projectName = flags.projectName ?? (process.env["COMPOSE_PROJECT_NAME"] || stackInFile);
@@ -56,12 +55,6 @@ export async function readEnvImport(
   return {
     projectName,
     commandFor({ values: { Imports, Inputs } }) {
-      if (Imports === undefined) {
-        session.warn(
-          `until all managers run Skep ${firstVersion("env-files")}, these values override all env files of the stack`,
-        );
-        return { kind: "set", values };
-      }
       const storedFiles = [...(Inputs?.Files.filter(isEnvFile) ?? []), ...Imports.Files];
       const known = [...storedFiles, ...local.files];
       const hasDotenv = known.some((role) => role.Kind === "dotenv");

@@ -14,7 +14,6 @@ import { warnIfUnknown } from "../stacks/object-names.ts";
 import { listStackServices } from "../stacks/stack-state.ts";
 import type { Column } from "../text/list.ts";
 import { checkFormat } from "../text/list.ts";
-import { explainOldSwarm } from "./older-versions/refusals.ts";
 import { type StackVariables, variableRows } from "./variable-rows.ts";
 
 const columns: readonly Column[] = [
@@ -42,7 +41,7 @@ export async function listVariables(
     return text.slice("name=".length);
   });
   const stack = await findStack();
-  const variables = await session.client.variables.list(stack).catch(explainOldSwarm);
+  const variables = await session.client.variables.list(stack);
   if (variables.length === 0) await warnIfUnknown(session, "stack", stack);
   // Scripts pass the names of `--quiet` to `skep env unset`, so it lists only stored variables.
   const details = flags.quiet ? {} : await readDetails(session, stack);

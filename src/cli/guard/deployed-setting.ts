@@ -1,9 +1,9 @@
 import { parseDocument } from "yaml";
 import type { ReleaseJson } from "../../api/wire/release.ts";
-import { hasStatus } from "../../client/routes/api-error.ts";
+import { hasReason, hasStatus } from "../../client/routes/api-error.ts";
 import { type OnUndo, onUndoChoices, onUndoKey } from "../../project/schema/decode-objects.ts";
 import type { Session } from "../session.ts";
-import { getRelease, isReleasesUnsupported, listReleases } from "../stacks/release-calls.ts";
+import { getRelease, listReleases } from "../stacks/release-calls.ts";
 
 /** The `x-skep-on-undo` setting of a stack's current release. Pass `releases` to save a request. */
 export async function fetchOnUndoSetting(
@@ -20,8 +20,8 @@ export async function fetchOnUndoSetting(
       currentRelease && onUndoSettingOf(await getRelease(session, stack, currentRelease.Number))
     );
   } catch (error) {
-    // The stack name comes from a label and may be invalid for releases, which gives status 400.
-    if (isReleasesUnsupported(error) || hasStatus(error, 400)) return undefined;
+    // dockerd has no releases. The stack name comes from a label and may be invalid for releases, which gives status 400.
+    if (hasReason(error, "unknown-route") || hasStatus(error, 400)) return undefined;
     throw error;
   }
 }

@@ -70,7 +70,7 @@ export function addNodeDrain(node: Command, open: OpenSession): void {
       const session = open();
       if (stopBlocked) await requireSkepd(session.client, "--stop-blocked");
       const nodeId = (await getNode(session, name)).ID;
-      await warnOfLocalData(session, nodeId, name, { mayRefuse: true });
+      await warnOfLocalData(session, nodeId, name);
       await guardDrain(session, nodeId, flags);
       const { ID, Spec, Version } = await getNode(session, name);
       const Labels = { ...Spec.Labels, [drainLabel.key]: drainLabel.value };

@@ -3,7 +3,7 @@ import { sshIn } from "../../api/syntax/ssh-label.ts";
 import { isTracked } from "../../api/wire/cluster-volume.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
 import type { Session } from "../session.ts";
-import { listVolumesIfSupported } from "../volumes/volume-calls.ts";
+import { listVolumes } from "../volumes/volume-calls.ts";
 import { changeNode, removeNode, setRoleAndWait } from "./change-node.ts";
 import type { ObservedHost } from "./examine-hosts.ts";
 import { asReplaced, isReplaced, originalNodeSpec } from "./progress-labels.ts";
@@ -54,13 +54,13 @@ export async function takeOverFromNode(
     ...inherited,
     Labels: { ...inherited.Labels, ...spec.Labels },
   }));
-  const volumes = await listVolumesIfSupported(session, { node: [oldNode.ID] });
+  const volumes = await listVolumes(session, { node: [oldNode.ID] });
   await removeNode(session, oldNode);
   const name = nodeDisplayName(node);
   session.print(
     `${name} has the labels of its former node, and the availability ${inherited.Availability}`,
   );
-  const newNodeVolumes = await listVolumesIfSupported(session, { node: [node.ID] });
+  const newNodeVolumes = await listVolumes(session, { node: [node.ID] });
   for (const volume of volumes) {
     const { ID, NodeID, Policy, LastBackup, StaleCopies } = volume;
     // The data may have survived the reinstall. For a volume that the cluster does not track, only the size tells.

@@ -1,7 +1,6 @@
-import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { LogLineJson, LogRecordJson } from "../../api/wire/log-line.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
+import { needsSkepd } from "../../client/connection/response-error.ts";
 import type { LogQuery, Ref } from "../../client/routes/api.ts";
 import type { Options } from "../../client/routes/caller.ts";
 import { type LogFilterFlags, parseLogFilter, requireGrepSupport } from "../output/log-filter.ts";
@@ -78,16 +77,15 @@ async function request(
   const period = { since: since || undefined, until: until || undefined };
   // `kept` includes the logs of removed tasks.
   const query = { ...target.query, ...range, ...period, stdout: 1, stderr: 1, json: 1, kept: 1 };
-  const body = await client[target.kind]
-    .logs(target.id, { ...query, signal: AbortSignal.any([interrupted]) })
-    .catch(explainOldDaemon("skep stack logs"));
+  const body = await client[target.kind].logs(target.id, {
+    ...query,
+    signal: AbortSignal.any([interrupted]),
+  });
   requireGrepSupport(query.grep, body);
   if (body.headers["content-type"]?.includes("json")) return jsonLines(body);
   body.destroy();
-  throw new ClusterError(
-    "UNIMPLEMENTED",
-    `logs as JSON need Skep ${firstVersion("json-logs")} or later on this manager`,
-  );
+  // dockerd ignores the parameter `json`.
+  throw new ClusterError("UNIMPLEMENTED", needsSkepd);
 }
 
 async function* linesUntilError(

@@ -1,11 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { Command } from "commander";
-import {
-  cannotSearch,
-  logPattern,
-  patternLengthMax,
-  searchedHeader,
-} from "../../api/syntax/log-pattern.ts";
+import { logPattern, patternLengthMax, searchedHeader } from "../../api/syntax/log-pattern.ts";
 import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { invalid } from "../../project/values/values.ts";
 import { type RangeFlags, streamRange, type TimeRange, timeExamples } from "../input/times.ts";
@@ -60,7 +55,10 @@ export function requireGrepSupport(
 ): void {
   if (!grep || response.headers[searchedHeader]) return;
   response.destroy();
-  throw new ClusterError("UNIMPLEMENTED", cannotSearch);
+  throw new ClusterError(
+    "UNIMPLEMENTED",
+    "this daemon is not Skep's, and cannot search logs; pipe the log through grep",
+  );
 }
 
 function patternOf({ grep = [], ignoreCase = false, fixedStrings = false }: LogFilterFlags) {

@@ -15,7 +15,7 @@ export async function warnOfMissingVolumes(session: Session, model: StackModel):
   const checks = [...new Set(names)].map(async (name) => {
     const isMissing = await session.client.clusterVolumes.inspect(name).then(
       () => false,
-      // Other errors are inconclusive: the daemon may be older, or the user may lack access to the volume.
+      // Other errors are inconclusive: the daemon may be dockerd, or the user may lack access to the volume.
       (error: unknown) => hasReason(error, "no-volume"),
     );
     return isMissing ? [name] : [];

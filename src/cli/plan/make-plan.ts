@@ -1,6 +1,6 @@
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
-import { requireFeature } from "../../client/connection/daemon-features.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
+import { requireSkepd } from "../../client/connection/require-skepd.ts";
 import { missingExternals, planStack, type StackPlan } from "../../project/plan/plan-stack.ts";
 import type { DeployedService } from "../../project/plan/planned-database.ts";
 import { serviceSpecs, withUpSteps } from "../../project/plan/present-services.ts";
@@ -89,10 +89,11 @@ export async function makePlan(
     built,
   );
   const steps = withUpSteps(stack, model, planStack(stack, model, resolved, state));
-  if (steps.toEncrypt !== undefined) {
-    const text = `network ${steps.toEncrypt[0]} exists without encryption, and the daemon at ${session.client.host} cannot change that: upgrade the swarm first`;
-    await requireFeature(session.client, "private-traffic", text);
-  }
+  if (steps.toEncrypt !== undefined)
+    await requireSkepd(
+      session.client,
+      `the encryption of the existing network ${steps.toEncrypt[0]}`,
+    );
   const warnings = [...steps.warnings, ...privilegeWarnings, ...droppedWarnings];
   const plan = { ...steps, ...images, warnings };
   const mountsMissingVolume = plan.services

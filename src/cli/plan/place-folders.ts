@@ -1,6 +1,5 @@
 import { Readable } from "node:stream";
 import { json } from "node:stream/consumers";
-import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import { archiveLabel } from "../../api/syntax/project-files/marks.ts";
 import type {
   FilesFoundJson,
@@ -151,14 +150,10 @@ async function findFiles(
     return await withRetry(session, request);
   } catch (cause) {
     if (!(cause instanceof ApiError) || ![400, 404, 409].includes(cause.status)) throw cause;
-    const tooOld = `the manager at ${session.client.host} runs a version of Skep without files and folders of projects: upgrade the nodes to ${firstVersion("project-files")} or later first`;
     const workaround = `${choiceText(firstUpload, "bind")} mounts that path of the nodes instead`;
-    throw new Error(
-      `mount ${firstUpload.displayPath}: ${cause.status === 404 ? tooOld : cause.message}; ${workaround}`,
-      {
-        cause,
-      },
-    );
+    throw new Error(`mount ${firstUpload.displayPath}: ${cause.message}; ${workaround}`, {
+      cause,
+    });
   }
 }
 

@@ -1,4 +1,3 @@
-import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { ReleaseRequestJson } from "../../api/wire/release.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import type { InputsJson } from "../../api/wire/variables.ts";
@@ -51,7 +50,12 @@ export async function planValues(
   services: readonly ServiceJson[],
 ): Promise<ValuesPlan | Blocker> {
   const deployedSpecs = services.map(({ Spec }) => Spec);
-  const context = { ...noContext, ...(await readNodeCapabilities(session)), stack, deployedSpecs };
+  const context = {
+    ...noContext,
+    nodes: await readNodeCapabilities(session),
+    stack,
+    deployedSpecs,
+  };
   const parts: GroupPlan[] = [];
   // After partial deploys, services may stem from different inputs. The first group is that of the last deploy.
   const serviceNames = deployedSpecs.map(({ Name }) => Name);
@@ -63,16 +67,6 @@ export async function planValues(
   const latestGroup = must(parts[0], "the last deploy's services");
   const plan = joinParts(stack, parts, services);
   if ("blocker" in plan) return plan;
-  const supportsEnvFiles = Boolean(latestGroup.to.Imports);
-  if (plan.networks.length > 0 && !supportsEnvFiles)
-    return {
-      blocker: `it concerns a network, and a manager is older than Skep ${firstVersion("env-files")}`,
-    };
-  const stopped = plan.services.find((step) => step.present?.Stopped);
-  if (stopped && !context.managersSupportServiceInputs)
-    return {
-      blocker: `service ${stopped.name} is stopped, and a manager is older than Skep ${firstVersion("service-inputs")}`,
-    };
   const content = releaseContent(stack, plan, { model: latestGroup.after, images: new Map() });
   const [, ...earlierGroups] = parts.flatMap((part) => groupsAfter(stack, part));
   return {

@@ -1,13 +1,13 @@
 import { type Mask, masksOf } from "../../api/syntax/variables/mask.ts";
 import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { errorMessage } from "../../base/errors.ts";
+import { hasReason } from "../../client/routes/api-error.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import { noContext } from "../../project/semantics/draft.ts";
 import { readInputs } from "../../project/variables/read-inputs.ts";
 import { storedNames } from "../../project/variables/stored-files.ts";
 import type { OpenSession } from "../session.ts";
-import { isReleasesUnsupported } from "../stacks/release-calls.ts";
 import { loadProject, loadProjectOffline, type UpFlags } from "./load-project.ts";
 import type { Project } from "./open-project.ts";
 import { checkoutOf } from "./read-variables.ts";
@@ -68,7 +68,7 @@ async function tryFetchVariables(open: OpenSession, stack: string) {
     return { session, values: await session.client.variables.values(stack, { signal }) };
   } catch (error) {
     // No warning: a laptop without a context simply has no cluster.
-    if (isLocal || isReleasesUnsupported(error)) return {};
+    if (isLocal || hasReason(error, "unknown-route")) return {};
     return {
       warning: `this is the checkout alone, without what the cluster keeps for stack ${stack}: ${errorMessage(error)}`,
     };

@@ -1,7 +1,5 @@
 import type { Command } from "commander";
-import type { Addition } from "../../api/syntax/older-versions/first-versions.ts";
-import { firstVersion, predates } from "../../api/syntax/older-versions/first-versions.ts";
-import type { InputsJson, ValuesJson } from "../../api/wire/variables.ts";
+import { type InputsJson, noImports, type ValuesJson } from "../../api/wire/variables.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
 import { type UpNotes, upNotes } from "../../project/plan/present-services.ts";
@@ -36,7 +34,7 @@ export interface UpFlags extends PreviewFlags {
 /** A project parsed with `docker compose up` semantics, together with the stack's stored variables. */
 export interface LoadedProject extends UpNotes, Pick<Project, "setting"> {
   readonly model: StackModel;
-  /** The files and variables to record in the release. Undefined if the swarm does not store variables. */
+  /** The files and variables to record in the release. Undefined if the user may not read the stack's variables. */
   readonly inputs: InputsJson | undefined;
   /** The stack's revision, with which the leader detects concurrent changes. */
   readonly revision: string | undefined;
@@ -44,8 +42,6 @@ export interface LoadedProject extends UpNotes, Pick<Project, "setting"> {
   /** This deploy's inputs alongside those of the current release, for comparing them. */
   readonly redeploy: Redeploy;
   readonly secretVersions: ValuesJson;
-  /** Whether all managers run the version that added "service-inputs", and so have its other additions too. */
-  readonly managersSupportServiceInputs: boolean;
 }
 
 /** Adds `--profile`, `--no-deps` and `--as-compose`. */
@@ -62,7 +58,7 @@ export function withUpFlags(command: Command): Command {
     )
     .option(
       "--as-compose",
-      `also apply Compose semantics to services from \`stack deploy\` or a version before ${firstVersion("compose-meaning")}, which restarts them`,
+      "also apply Compose semantics to services that have those of `stack deploy`, which restarts them",
     );
 }
 
@@ -78,7 +74,7 @@ export async function loadProject(
 ): Promise<LoadedProject> {
   const { stack } = project;
   const baseContext = { ...noContext, stack, named, convertsAll: flags.asCompose ?? false };
-  const [services, capabilities, { values, copied, lines }, releases] = await Promise.all([
+  const [services, nodes, { values, copied, lines }, releases] = await Promise.all([
     listStackServices(session, stack),
     readNodeCapabilities(session),
     readDeployValues(session, project, flags.envFrom),
@@ -93,18 +89,13 @@ export async function loadProject(
     ...baseContext,
     keepsFile,
     deployedSpecs: services.map(({ Spec }) => Spec),
-    ...capabilities,
+    nodes,
   };
-  if (named.length > 0 && capabilities.oldManagers.length > 0) {
-    throw new Error(
-      `choosing services needs Skep ${firstVersion("chosen-services")}; upgrade ${capabilities.oldManagers.join(", ")} first`,
-    );
-  }
   const preview = await openPreview(session, project, flags, values);
   const checkout = checkoutOf(project, preview.isWithheld);
   const reading = readCheckout(
     checkout,
-    values ?? { Stored: {}, Release: 0, Hidden: [] },
+    values ?? { Stored: {}, Imports: noImports, Release: 0, Hidden: [] },
     (setting) => ({ ...context, profiles: profilesOf(setting, flags) }),
   );
   const { model, problems, setting, inputs } = reading;
@@ -120,10 +111,9 @@ export async function loadProject(
   const versions = secretVersions(redeploy);
   return {
     ...notes,
-    model: withSecretVersions(model, versions, capabilities.managersSupportServiceInputs),
+    model: withSecretVersions(model, versions, true),
     redeploy,
     secretVersions: versions,
-    managersSupportServiceInputs: capabilities.managersSupportServiceInputs,
     setting,
     preview,
     revision: values?.Revision,
@@ -156,31 +146,15 @@ function profilesOf(setting: Project["setting"], flags: UpFlags): string[] {
     .flatMap((name) => name.trim() || []);
 }
 
-/** The node versions and capabilities that affect how a project is interpreted. */
-export async function readNodeCapabilities({
-  client,
-}: Session): Promise<
-  Pick<UpContext, "nodes" | "oldManagers"> & Pick<LoadedProject, "managersSupportServiceInputs">
-> {
+/** The capabilities of the nodes that affect how a project is interpreted. */
+export async function readNodeCapabilities({ client }: Session): Promise<UpContext["nodes"]> {
   const nodes = await client.nodes.list().catch((error: unknown) => {
     if (error instanceof ApiError) return [];
     throw error;
   });
-  const managersWithout = (feature: Addition) =>
-    nodes
-      .filter(
-        ({ ManagerStatus, Description }) =>
-          ManagerStatus && predates(Description.Engine?.EngineVersion?.split("+skep.")[1], feature),
-      )
-      .map(({ Description }) => Description.Hostname ?? "");
-  return {
-    oldManagers: managersWithout("container-options"),
-    managersSupportServiceInputs: managersWithout("service-inputs").length === 0,
-    nodes: nodes.map(({ Description }) => ({
-      hostname: Description.Hostname ?? "",
-      architecture: Description.Platform?.Architecture ?? "",
-      allowsDevices: Description.Offers?.AllowsDevices ?? false,
-      version: Description.Engine?.EngineVersion?.split("+skep.")[1] ?? "",
-    })),
-  };
+  return nodes.map(({ Description }) => ({
+    hostname: Description.Hostname ?? "",
+    architecture: Description.Platform?.Architecture ?? "",
+    allowsDevices: Description.Offers?.AllowsDevices ?? false,
+  }));
 }

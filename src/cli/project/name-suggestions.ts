@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { isClusterError } from "../../base/errors.ts";
-import { hasStatus } from "../../client/routes/api-error.ts";
+import { hasStatus, isNotFound } from "../../client/routes/api-error.ts";
 import { serviceNameOf } from "../../project/names.ts";
 import type { OpenSession, Session } from "../session.ts";
 import { type ObjectKind, objectNames, suggestionLine } from "../stacks/object-names.ts";
@@ -21,12 +21,12 @@ export async function addSuggestions(
   open: OpenSession,
 ): Promise<void> {
   if (!(error instanceof Error)) return;
-  const isNotFound = hasCause(error, (e) => hasStatus(e, 404) || isClusterError(e, "NOT_FOUND"));
+  const isMissing = hasCause(error, (e) => isNotFound(e) || isClusterError(e, "NOT_FOUND"));
   // A deployer who mistypes a stack is told that the right for it is missing.
-  if (!isNotFound && !hasCause(error, (cause) => hasStatus(cause, 403))) return;
+  if (!isMissing && !hasCause(error, (cause) => hasStatus(cause, 403))) return;
   const names = typedNames(command).flatMap(({ name, kinds }) =>
     error.message.includes(name)
-      ? { name, kinds: kinds.filter((kind) => isNotFound || kind === "stack") }
+      ? { name, kinds: kinds.filter((kind) => isMissing || kind === "stack") }
       : [],
   );
   if (names.length > 0) error.message += await suggestNames(open(), names, command.opts());

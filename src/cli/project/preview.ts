@@ -10,7 +10,7 @@ import { parentsOf } from "../../project/checkout/merge-entries.ts";
 import { isBelow, isWithin, projectRelativePath } from "../../project/schema/project-paths.ts";
 import { invalid } from "../../project/values/values.ts";
 import type { Session } from "../session.ts";
-import { listExpiriesIfSupported } from "../stacks/older-versions/expiries.ts";
+import { listExpiries } from "../stacks/expiries.ts";
 import type { Project } from "./open-project.ts";
 
 /** The maximum number of warnings about withheld files. */
@@ -34,19 +34,15 @@ export interface Preview {
   readonly isWithheld: (path: string) => boolean;
 }
 
-/**
- * The kind is fixed by the stack's first deploy. Managers without the "env-files" feature do not record it, so there
- * the flags decide each time.
- */
+/** The kind is fixed by the stack's first deploy. */
 function previewKindOf(
   { envFrom, expires }: PreviewFlags,
   values: StackValuesJson | undefined,
 ): string | undefined {
-  const managersRecordKind = Boolean(values?.Imports);
-  if (values?.Release && managersRecordKind) return values.Inputs?.Preview;
+  if (values?.Release) return values.Inputs?.Preview;
   const hasExpiry = expires !== undefined && readLifetimeMs(expires) !== 0;
   if (hasExpiry && envFrom) return "isolated";
-  return hasExpiry || (envFrom && managersRecordKind) ? "plain" : undefined;
+  return hasExpiry || envFrom ? "plain" : undefined;
 }
 
 export async function openPreview(
@@ -122,7 +118,7 @@ async function deploysPermanentStack(
 ): Promise<boolean> {
   const [releases, expiries] = await Promise.all([
     session.client.releases.listAll(),
-    listExpiriesIfSupported(session),
+    listExpiries(session),
   ]);
   const temporaryStacks = [stack, ...expiries.map(({ Stack }) => Stack)];
   const checkout = { name: checkoutName(repoRoot), repoRoot };

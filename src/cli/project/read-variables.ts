@@ -1,6 +1,5 @@
 import { existsSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
-import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { InputsJson, StackValuesJson } from "../../api/wire/variables.ts";
 import { decodeText } from "../../base/decode-text.ts";
 import { checkoutName } from "../../client/connection/client-name.ts";
@@ -10,13 +9,13 @@ import { copiedStored } from "../../project/variables/edit-stored.ts";
 import type { Checkout } from "../../project/variables/read-checkout.ts";
 import { secretValues, storedNames } from "../../project/variables/stored-files.ts";
 import type { Session } from "../session.ts";
-import { readValues, readValuesIfAllowed } from "../stacks/stored-values.ts";
+import { readValuesIfAllowed } from "../stacks/stored-values.ts";
 import type { Project } from "./open-project.ts";
 import { readBytes } from "./read-files.ts";
 
 /** The stored variables that a deploy uses in addition to its files. */
 export interface DeployValues {
-  /** Undefined if the swarm does not support stored variables. */
+  /** Undefined if the user may not read them. The deploy itself reports that. */
   readonly values: StackValuesJson | undefined;
   /** The variables copied with `--env-from`, for the release to store. */
   readonly copied?: Pick<InputsJson, "Changed" | "NextImports">;
@@ -35,24 +34,19 @@ export async function readDeployValues(
   const current = await readValuesIfAllowed(session, stack);
   session.hide?.(current?.Hidden ?? []);
   if (from === undefined || current?.Release) return { values: current, lines: [] };
-  const source = await readValues(session, from);
-  if (source === undefined)
-    throw new Error(
-      `--env-from needs Skep ${firstVersion("variables")}; upgrade the managers first`,
-    );
+  const source = await session.client.variables.values(from);
   const { Inputs, Compose, Release } = source;
   if (Release === 0 && storedNames(source).length === 0)
     throw new Error(
       `--env-from: stack ${from} has neither variables nor a release; \`skep env set -p ${from} KEY=VALUE\` gives it a variable`,
     );
   session.hide?.(secretValues(source, [stack, ...sources.map(({ text }) => text)]));
-  const { Stored, Imports } = copiedStored(current ?? { Stored: {} }, source);
+  const { Stored, Imports = source.Imports } = copiedStored(current ?? { Stored: {} }, source);
   const currentNames = current ? storedNames(current) : [];
   const names = storedNames(source).filter((name) => !currentNames.includes(name));
   const values = {
     Stored,
-    // Stays undefined with older managers, which do not store imported env files.
-    Imports: source.Imports && Imports,
+    Imports,
     Revision: current?.Revision,
     Release: 0,
     Hidden: [],
@@ -60,7 +54,7 @@ export async function readDeployValues(
     ...(Inputs && { Inputs }),
   };
   const line = `Stack ${stack} starts with the variables of stack ${from}: ${names.join(", ") || "none is stored"}`;
-  return { values, copied: { Changed: names, NextImports: values.Imports }, lines: [line] };
+  return { values, copied: { Changed: names, NextImports: Imports }, lines: [line] };
 }
 
 /** The project with the environment and the files of this machine. */

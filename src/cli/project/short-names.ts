@@ -3,7 +3,7 @@ import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { scopedName, serviceNameOf } from "../../project/names.ts";
 import { formatUserError, type OpenSession, type Session } from "../session.ts";
-import { listVolumesIfSupported } from "../volumes/volume-calls.ts";
+import { listVolumes } from "../volumes/volume-calls.ts";
 import { type ProjectFlags, projectStack, withProjectFlags } from "./open-project.ts";
 
 /** The project against which short names are resolved: in stack "shop", "web" means "shop_web". */
@@ -113,7 +113,7 @@ export async function fullVolumeNames(
   const scope = await scopeOf(open, flags);
   if (scope === undefined) return names;
   const session = open();
-  const volumes = await listVolumesIfSupported(session, {});
+  const volumes = await listVolumes(session, {});
   const existing = new Map(volumes.map(({ ID, Labels }) => [ID, Labels[stackLabel] ?? ""]));
   for (const name of names.filter((candidate) => !existing.has(candidate))) {
     // A deleted volume with backups counts as existing, so that restoring it does not overwrite the project's volume of

@@ -5,16 +5,15 @@ import { json } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import type { Command } from "commander";
 import { errnoCode, invalidArgument } from "../../base/errors.ts";
-import { hasReason, hasStatus } from "../../client/routes/api-error.ts";
+import { hasReason, isNotFound } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
 import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { fullVolumeNames } from "../project/short-names.ts";
 import type { OpenSession, Session } from "../session.ts";
-import { requiringCopySupport } from "../volumes/older-versions/unknown-routes.ts";
 import { parseCopy } from "../volumes/remove-volumes.ts";
 import { CopyProgress } from "./copy-progress.ts";
 import { packPath, sizeOfPath, unpackTo } from "./local-files.ts";
-import { prepareRelay, relayRun } from "./relay-run.ts";
+import { relayRun } from "./relay-run.ts";
 
 interface CopyFlags extends ProjectFlags {
   readonly copy?: string;
@@ -105,7 +104,7 @@ async function copy(open: OpenSession, from: string, to: string, flags: CopyFlag
 async function checkNames({ client }: Session, volume: string, node?: string): Promise<void> {
   const lookup = node ? client.nodes.inspect(node) : client.clusterVolumes.inspect(volume);
   await lookup.catch((error: unknown) => {
-    if (hasReason(error, "no-volume") || (node && hasStatus(error, 404))) throw error;
+    if (hasReason(error, "no-volume") || (node && isNotFound(error))) throw error;
   });
 }
 
@@ -172,11 +171,9 @@ function volumeRequester(
 ): VolumeRequest {
   return async function* (action, path, input) {
     const volumes = client.clusterVolumes;
-    const run = await prepareRelay(
-      copy === undefined
-        ? volumes.files(volume, { action, path, node })
-        : requiringCopySupport(volumes.filesOfCopy(volume, copy, { action, path })),
-    );
+    const { Id: run } = await (copy === undefined
+      ? volumes.files(volume, { action, path, node })
+      : volumes.filesOfCopy(volume, copy, { action, path }));
     try {
       yield* relayRun(client, run, input, interrupted);
     } finally {

@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import { errnoCode, errorMessage } from "../../base/errors.ts";
 import { invalid } from "../../project/values/values.ts";
 import { formatUserError, type OpenSession, type Session } from "../session.ts";
-import { prepareRelay, relayRun } from "./relay-run.ts";
+import { relayRun } from "./relay-run.ts";
 import { taskIdOf } from "./service-exec.ts";
 
 /** Connection limit per port. The leader relays at most 256 connections and commands in total. */
@@ -40,7 +40,7 @@ async function forward(session: Session, name: string, all: readonly Ports[]): P
   // Resolve the task per connection, so that forwarding survives a deploy.
   const prepare = async (port: number) => {
     const taskId = await taskIdOf(session, name);
-    return await prepareRelay(client.tasks.forward(taskId, { port }));
+    return (await client.tasks.forward(taskId, { port })).Id;
   };
   const servers: Server[] = [];
   const sockets = new Set<Socket>();

@@ -1,15 +1,6 @@
 import { addAbortSignal, type Readable } from "node:stream";
 import type { ApiClient } from "../../client/connection/client.ts";
-import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { frames } from "../output/logs.ts";
-
-/**
- * Awaits a request that creates a run (an operation on some node, relayed through the leader), and resolves with its
- * ID. Rejects if it is forbidden or unsupported.
- */
-export async function prepareRelay(response: Promise<{ Id: string }>): Promise<string> {
-  return (await response.catch(explainOldDaemon("this command"))).Id;
-}
 
 /** Starts a run, sends it `source`, and yields its output. Throws at the end unless the node has confirmed its success. */
 export async function* relayRun(

@@ -1,5 +1,4 @@
 import type { Command } from "commander";
-import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { invalid } from "../../project/values/values.ts";
 import { CliCommand } from "../command.ts";
@@ -68,8 +67,6 @@ async function debug(
 ): Promise<number> {
   const body = { ...processRequestFields(command, options), Image: options.image };
   const headers = options.withRegistryAuth ? await registryAuthHeaders(options.image) : {};
-  const { Id } = await session.client.tasks
-    .debug(await taskIdOf(session, name), body, { headers })
-    .catch(explainOldDaemon("service debug"));
+  const { Id } = await session.client.tasks.debug(await taskIdOf(session, name), body, { headers });
   return await attachToRun(session, Id, body);
 }

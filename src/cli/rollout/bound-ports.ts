@@ -2,20 +2,16 @@ import { addressLabel } from "../../api/syntax/port-addresses/address-label.ts";
 import { addressesOverlap } from "../../api/syntax/port-addresses/port-address.ts";
 import type { PortJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
-import { requireFeature } from "../../client/connection/daemon-features.ts";
+import { requireSkepd } from "../../client/connection/require-skepd.ts";
 
-/**
- * Throws FAILED_PRECONDITION if a spec binds a port to a host IP, but the daemon is too old and would publish it on all
- * addresses.
- */
+/** Throws FAILED_PRECONDITION if a spec binds a port to a host IP, but the daemon would publish it on all addresses. */
 export async function requirePortAddresses(
   client: ApiClient,
   specs: readonly ServiceSpecJson[],
 ): Promise<void> {
   const bound = specs.find((spec) => hasAddresses(spec) || addressLabel in (spec.Labels ?? {}));
   if (bound === undefined) return;
-  const text = `service ${bound.Name} has a port with an address, which the daemon at ${client.host} would publish on all addresses: upgrade it first`;
-  await requireFeature(client, "port-addresses", text);
+  await requireSkepd(client, `the address of a port of service ${bound.Name}`);
 }
 
 /**

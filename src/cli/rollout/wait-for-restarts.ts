@@ -69,7 +69,6 @@ export function notRunningMessages(
   });
 }
 
-// An older leader reports no blockers, so nothing would end the wait for a service that cannot start.
 function isAwaited({ Spec, Stopped, Standing }: ServiceJson): boolean {
-  return !isJob(Spec) && !Stopped && Standing?.Blocker !== undefined && !Standing.GivenUpTaskID;
+  return !isJob(Spec) && !Stopped && Standing !== undefined && !Standing.GivenUpTaskID;
 }

@@ -1,7 +1,6 @@
 import type { Command } from "commander";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { describeRevision, type RevisionJson, revisionRole } from "../../api/wire/revision.ts";
-import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { formatAge, parseTime } from "../output/units.ts";
 import { type OpenSession, printList, type Session } from "../session.ts";
 import { redactStoredValues } from "../stacks/stored-values.ts";
@@ -31,9 +30,7 @@ export function addServiceHistory(service: Command, open: OpenSession): void {
 
 async function listHistory(session: Session, name: string, options: { format?: string }) {
   checkFormat(options.format);
-  const revisions = await session.client.services
-    .revisions(name)
-    .catch(explainOldDaemon("skep service history"));
+  const revisions = await session.client.services.revisions(name);
   const stack = revisions[0]?.Spec?.Labels[stackLabel];
   if (stack) await redactStoredValues(session, stack);
   const rows = revisions.map((revision) => rowOf(revision, session.now()));

@@ -9,7 +9,7 @@ import {
 import type { ContainerSpecJson } from "../../api/wire/service.ts";
 import { defined } from "../../base/defined.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
-import { requireFeature } from "../../client/connection/daemon-features.ts";
+import { requireSkepd } from "../../client/connection/require-skepd.ts";
 import { changedList } from "../../project/values/lists.ts";
 import { privilegeSettingsOf, setPrivileges } from "../../project/values/privilege-settings.ts";
 import {
@@ -74,15 +74,14 @@ export function applyPrivilegeFlags(container: ContainerSpecJson, flags: Privile
 }
 
 /**
- * Throws FAILED_PRECONDITION if the flags add a privilege that this daemon does not support. It would store the label
- * and silently ignore it.
+ * Throws FAILED_PRECONDITION if the flags add a privilege and the daemon is dockerd, which would store the label and
+ * silently ignore it.
  */
 export async function checkDaemonHasFlags(client: ApiClient, flags: PrivilegeFlags): Promise<void> {
   const { privileged, gpus, pid, shmSize, device, deviceAdd, securityOpt, securityOptAdd } = flags;
   const values = [privileged, gpus, pid, shmSize, device, deviceAdd, securityOpt, securityOptAdd];
   if (!values.some(Boolean)) return;
-  const text = `the daemon at ${client.host} has no devices, privileges or security options for services: upgrade it first`;
-  await requireFeature(client, "privileges", text);
+  await requireSkepd(client, "the devices, privileges and security options of a service");
 }
 
 /** What `--device-rm` names: the path in the container, or the CDI name. */

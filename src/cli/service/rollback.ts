@@ -3,7 +3,6 @@ import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { RevisionJson } from "../../api/wire/revision.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { invalidArgument } from "../../base/errors.ts";
-import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
 import { withChangeGuardFlags } from "../guard/choose-action.ts";
@@ -42,10 +41,8 @@ export async function rollbackService(
   const to = flags.to === undefined ? undefined : parseRevision(flags.to);
   const service = await session.client.services.inspect(name);
   const listed = session.client.services.revisions(service.ID);
-  // Without --to, the command also works with dockerd and older managers, which have no revisions.
-  const revisions = await (to === undefined
-    ? listed.catch(ignoring(403, 404, 501))
-    : listed.catch(explainOldDaemon("skep service rollback --to")));
+  // Without --to, the command also works with dockerd, which has no revisions.
+  const revisions = await (to === undefined ? listed.catch(ignoring(403, 404)) : listed);
   const target = revisions?.find((revision) =>
     to === undefined ? revision.IsTarget : revision.Number === to,
   );

@@ -1,5 +1,3 @@
-import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
-import { hasStatus } from "../../client/routes/api-error.ts";
 import type { ChangeGuardFlags } from "../guard/choose-action.ts";
 import { guardedWrite } from "../guard/guarded-writes.ts";
 import { awaitRoutes } from "../rollout/await-outcome.ts";
@@ -19,13 +17,7 @@ export async function updateFile(
   const body = { Data: (await read()).toString("base64") };
   const { Changed, UpdatedServices, Warnings } = await guardedWrite(session, flags, (extras) =>
     client[`${noun}s`].addVersion(name, body, extras),
-  ).catch(async (error: unknown) => {
-    if (!hasStatus(error, 404)) throw error;
-    await client[`${noun}s`].inspect(name); // Throws if the 404 was for the name, not the API route.
-    throw new Error(
-      `this daemon cannot change a ${noun}: it needs Skep ${firstVersion("file-versions")} or later`,
-    );
-  });
+  );
   session.print(`${noun} ${name} ${Changed ? "has a new version" : "has this content already"}`);
   for (const warning of Warnings) session.warn(warning);
   // A route's login or error page changes without an update of its service.

@@ -166,7 +166,7 @@ async function scaleService(
     const update = await prepareUpdate(session, service, flags, scaled);
     await update(extras);
   }
-  // Check again, because Docker and older managers resume a paused update on scaling.
+  // Check again, because Docker resumes a paused update on scaling.
   if (wasHeld && isUpdateHeld(await session.client.services.inspect(ID)))
     return () =>
       waitForAddedReplicas(

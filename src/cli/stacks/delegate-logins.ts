@@ -25,8 +25,8 @@ export async function delegateRegistryLogins(
     await withRetry(session, () => session.client.releases.delegateLogins(stack, { Logins }));
     return true;
   } catch (error) {
-    // Docker and older managers do not support this. Missing rights are reported by the deploy itself.
-    if (hasStatus(error, 403, 404, 501)) return false;
+    // dockerd does not support this. Missing rights are reported by the deploy itself.
+    if (hasStatus(error, 403, 404)) return false;
     throw error;
   }
 }

@@ -1,10 +1,11 @@
 import { createdWithoutExpiry, lifetimeForm, readLifetimeMs } from "../../api/syntax/lifetime.ts";
 import type { ExpiryJson } from "../../api/wire/expiry.ts";
+import { ignoreUnknownRoute } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
 import { Interrupted } from "../exit-code.ts";
 import { pause } from "../pause.ts";
+import { withRetry } from "../retry-request.ts";
 import type { Session } from "../session.ts";
-import { requiringExpirySupport } from "./older-versions/expiries.ts";
 import { listStackServices } from "./stack-state.ts";
 
 const pollMs = 300;
@@ -36,9 +37,14 @@ export function expiryText(stack: string, text: string): string {
     : `Stack ${stack} expires ${text} after this deploy, with its own volumes.`;
 }
 
+/** Lists the expiries of all stacks. Empty with dockerd. */
+export async function listExpiries({ client }: Session): Promise<ExpiryJson[]> {
+  return (await client.stacks.expiries().catch(ignoreUnknownRoute)) ?? [];
+}
+
 /** Lets the leader remove a stack with its own volumes, and waits for that. */
 export async function removeStackAndVolumes(session: Session, stack: string): Promise<void> {
-  await requiringExpirySupport(session, () => session.client.stacks.end(stack, { volumes: true }));
+  await withRetry(session, () => session.client.stacks.end(stack, { volumes: true }));
   await awaitPendingRemoval(session, stack);
 }
 
@@ -54,7 +60,7 @@ async function awaitPendingRemoval(
   const untilMs = session.now() + removalTimeoutMs;
   const note = `stack ${stack} is still being removed; \`skep stack ls\` lists it until that is done`;
   while (session.now() < untilMs) {
-    const all = await requiringExpirySupport(session, () => session.client.stacks.expiries());
+    const all = await withRetry(session, () => session.client.stacks.expiries());
     const expiry = all.find(({ Stack }) => Stack === stack);
     if (!expiry?.Ending) return expiry;
     if (!(await pause(session.interrupted, pollMs))) throw new Interrupted(`interrupted: ${note}`);

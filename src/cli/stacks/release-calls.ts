@@ -8,7 +8,7 @@ import {
 } from "../../api/wire/release.ts";
 import { clientName } from "../../client/connection/client-name.ts";
 import { hasRegistryLogins } from "../../client/connection/registry-auth.ts";
-import { ApiError, hasReason } from "../../client/routes/api-error.ts";
+import { ignoreUnknownRoute } from "../../client/routes/api-error.ts";
 import type { RequestExtras } from "../../client/routes/caller.ts";
 import { imageOf } from "../../project/plan/resolve-images.ts";
 import { withRetry } from "../retry-request.ts";
@@ -17,13 +17,7 @@ import { delegateRegistryLogins, imagesOf } from "./delegate-logins.ts";
 
 /** The releases of a stack without their specs, newest first. */
 export async function listReleases(session: Session, stack: string): Promise<ReleaseJson[]> {
-  try {
-    return await session.client.releases.list(stack);
-  } catch (cause) {
-    if (!isReleasesUnsupported(cause)) throw cause;
-    const message = `the swarm at ${session.client.host} keeps no releases; upgrade its managers, or use \`skep stack deploy\``;
-    throw new Error(message, { cause });
-  }
+  return await session.client.releases.list(stack);
 }
 
 export function getRelease(
@@ -73,9 +67,7 @@ export async function cancelRelease(session: Session, stack: string): Promise<vo
 
 /** Deletes a stack's release history, which also aborts a release in progress. */
 export async function removeReleases(session: Session, stack: string): Promise<void> {
-  await session.client.releases.removeAll(stack).catch((error: unknown) => {
-    if (!isReleasesUnsupported(error)) throw error;
-  });
+  await session.client.releases.removeAll(stack).catch(ignoreUnknownRoute);
 }
 
 /** Throws if a release of the stack is being deployed. */
@@ -84,16 +76,5 @@ export function throwIfReleaseInProgress([newest]: readonly ReleaseJson[]): void
   const { Number: number, Stack, User } = newest;
   throw new Error(
     `release ${number} of stack ${Stack}, by ${User}, is being deployed; try again when it has ended, or undo it with \`skep stack rollback ${Stack}\``,
-  );
-}
-
-/** Whether an error means that the daemon or a manager does not support releases. */
-export function isReleasesUnsupported(error: unknown): boolean {
-  if (!(error instanceof ApiError))
-    return error instanceof Error && isReleasesUnsupported(error.cause);
-  return (
-    hasReason(error, "unknown-route") ||
-    hasReason(error, "no-releases") ||
-    (error.status === 501 && !hasReason(error, "unsupported-field"))
   );
 }

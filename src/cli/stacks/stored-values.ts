@@ -3,25 +3,16 @@ import type { StackValuesJson } from "../../api/wire/variables.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { storedNames } from "../../project/variables/stored-files.ts";
 import type { Session } from "../session.ts";
-import { isReleasesUnsupported } from "./release-calls.ts";
 
-/** Fetches a stack's stored variables. Undefined if the swarm is too old to store any. */
-export function readValues(
-  { client }: Pick<Session, "client">,
-  stack: string,
-): Promise<StackValuesJson | undefined> {
-  return client.variables.values(stack).catch((error: unknown) => {
-    if (!isReleasesUnsupported(error)) throw error;
-    return undefined;
-  });
-}
-
-/** Like `readValues`, but also undefined if the user may not deploy the stack, or its name is invalid for releases. */
+/**
+ * Fetches a stack's stored variables. Undefined if the user may not deploy the stack, its name is invalid for releases,
+ * or the daemon is dockerd.
+ */
 export function readValuesIfAllowed(
   session: Pick<Session, "client">,
   stack: string,
 ): Promise<StackValuesJson | undefined> {
-  return readValues(session, stack).catch(ignoring(400, 403, 404));
+  return session.client.variables.values(stack).catch(ignoring(400, 403, 404));
 }
 
 /** Returns a function that redacts the stack's stored values in a message or diff. */

@@ -1,8 +1,7 @@
 import type { Command } from "commander";
-import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { AcmeJson, AcmeSetJson } from "../../api/wire/swarm-acme.ts";
 import { cleanPem } from "../../base/decode-text.ts";
-import { ClusterError, failedPrecondition, invalidArgument } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { invalid } from "../../project/values/values.ts";
 import { readFlagFile } from "../input/flag-file.ts";
 import { jsonOption } from "../output/json-option.ts";
@@ -124,12 +123,6 @@ async function set(session: Session, options: SetOptions): Promise<void> {
     ...binding,
   };
   const response = await session.client.acme.set(body);
-  const wasHookIgnored = body.DNS?.Hook && !response.DNS;
-  const wasBindingIgnored = body.Binding?.KeyID && !response.Binding;
-  if (wasHookIgnored || wasBindingIgnored) {
-    const text = `ACME is on, but without --dns-hook and --eab-kid: upgrade all managers to ${firstVersion("dns-challenges")}, and run this again`;
-    throw failedPrecondition(text);
-  }
   const { Terms } = await waitForAccount(session, response);
   session.print(`ACME is on: routes get their certificates from ${new URL(Directory).host}.`);
   if (Terms !== "") session.print(`The terms to which you have agreed: ${Terms}`);

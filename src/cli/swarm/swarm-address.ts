@@ -1,7 +1,6 @@
 import type { Command } from "commander";
 import type { AddressJson, AddressSpecJson } from "../../api/wire/swarm-address.ts";
-import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
-import { ignoring } from "../../client/routes/api-error.ts";
+import { ignoreUnknownRoute } from "../../client/routes/api-error.ts";
 import { invalid, parseDuration } from "../../project/values/values.ts";
 import { pause } from "../pause.ts";
 import { withRetry } from "../retry-request.ts";
@@ -13,7 +12,6 @@ interface AddOptions {
   readonly hookTimeout?: string;
 }
 
-const explain = explainOldDaemon("skep swarm address");
 const pollMs = 200;
 /** How long to wait for a move, in addition to the hook's timeout. */
 const moveMs = 60_000;
@@ -52,7 +50,7 @@ export function addAddressCommands(swarm: Command, open: OpenSession): void {
     .action(async (ip: string) => {
       if (!/^[\da-f.:]{3,}$/i.test(ip)) throw invalid("the address", ip, "an IP address");
       const session = open();
-      await session.client.addresses.remove(ip).catch(explain);
+      await session.client.addresses.remove(ip);
       session.print(ip);
     });
 }
@@ -60,8 +58,8 @@ export function addAddressCommands(swarm: Command, open: OpenSession): void {
 /** Waits until the floating addresses have moved off a drained node. Throws if a move fails. */
 export async function awaitAddressesGone(session: Session, nodeId: string): Promise<void> {
   const isHere = ({ NodeID, FormerNodeID }: AddressJson) => [NodeID, FormerNodeID].includes(nodeId);
-  // An older daemon or leader has no such addresses.
-  const remaining = (await waitForMoves(session, isHere).catch(ignoring(404, 501))) ?? [];
+  // dockerd has no such addresses.
+  const remaining = (await waitForMoves(session, isHere).catch(ignoreUnknownRoute)) ?? [];
   for (const { Address, NodeID, Hostname, Problem } of remaining) {
     // The address is assigned to another node, but its move from the local node has not finished.
     if (NodeID !== nodeId)
@@ -78,7 +76,7 @@ async function add(session: Session, ip: string, { hook, hookTimeout }: AddOptio
   if (hook === "") throw invalid("--hook", hook, "the name of a service");
   if (HookTimeout === 0) throw invalid("--hook-timeout", String(hookTimeout), "from 1s to 10m");
   const body: AddressSpecJson = { Address: ip, Hook: hook, HookTimeout };
-  const { Address } = await session.client.addresses.add(body).catch(explain);
+  const { Address } = await session.client.addresses.add(body);
   const [added] = await waitForMoves(session, (address) => address.Address === Address);
   if (added === undefined) throw new Error(`address ${ip} was removed meanwhile`);
   if (added.State !== "held") {
@@ -92,7 +90,7 @@ async function add(session: Session, ip: string, { hook, hookTimeout }: AddOptio
 
 async function list(session: Session, options: ListingFlags): Promise<void> {
   checkFormat(options.format);
-  const all = await session.client.addresses.list().catch(explain);
+  const all = await session.client.addresses.list();
   const rows = all.map((address) => [
     address.Address,
     address.Hostname,

@@ -1,6 +1,5 @@
 import type { Command } from "commander";
 import type { NodeCheckJson, SwarmCheckJson } from "../../api/wire/swarm-check.ts";
-import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { printFormatted } from "../output/problem-report.ts";
 import { byRemedy, lossLines, type RiskLine } from "../output/risk-lines.ts";
 import type { OpenSession } from "../session.ts";
@@ -18,8 +17,7 @@ export function addCheckCommand(swarm: Command, open: OpenSession): void {
     .option("-f, --format <format>", "json, or a Go template: '{{len .Expiries}}'")
     .action(async (node: string | undefined, { format = "" }: { format?: string }) => {
       const session = open();
-      const load = () =>
-        session.client.swarm.check({ node }).catch(explainOldDaemon("skep swarm check"));
+      const load = () => session.client.swarm.check({ node });
       await printFormatted(session, format, load, swarmCheckText);
     });
 }

@@ -6,7 +6,7 @@ import {
 } from "../../api/syntax/log-collector.ts";
 import type { Labels } from "../../api/syntax/service-labels.ts";
 import { invalidArgument } from "../../base/errors.ts";
-import { requireFeature } from "../../client/connection/daemon-features.ts";
+import { requireSkepd } from "../../client/connection/require-skepd.ts";
 import { invalid } from "../../project/values/values.ts";
 import { readFlagFile } from "../input/flag-file.ts";
 import type { Session } from "../session.ts";
@@ -16,7 +16,7 @@ export interface CollectorFlags {
   readonly logCollectorCa?: string;
 }
 
-/** Applies the log collector flags to the swarm's labels. Throws if the daemon is too old and would ignore them. */
+/** Applies the log collector flags to the swarm's labels. Throws if the daemon is dockerd, which would ignore them. */
 export async function withCollector(
   { client }: Session,
   labels: Labels,
@@ -32,8 +32,7 @@ export async function withCollector(
     const text = "--log-collector-ca needs --log-collector tls://HOST[:PORT]";
     throw invalidArgument(text);
   }
-  const upgradeHint = `the daemon at ${client.host} has no --log-collector: upgrade it first`;
-  await requireFeature(client, "log-collector", upgradeHint);
+  await requireSkepd(client, "--log-collector");
   return { ...labels, [collectorLabel]: address, [collectorCaLabel]: hasTls ? (ca ?? "") : "" };
 }
 

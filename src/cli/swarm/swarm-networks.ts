@@ -1,6 +1,5 @@
 import { encryptedLabel, parseSenders, sendersLabel } from "../../api/syntax/network-settings.ts";
-import { failedPrecondition } from "../../base/errors.ts";
-import { requireFeature } from "../../client/connection/daemon-features.ts";
+import { requireSkepd } from "../../client/connection/require-skepd.ts";
 import { parseBoolean } from "../../project/values/values.ts";
 import type { Session } from "../session.ts";
 
@@ -25,25 +24,8 @@ export function parseEncrypted(value: string | boolean): boolean {
   return parseBoolean("--encrypted", String(value));
 }
 
-/** Throws if the daemon is too old for these flags, and would silently ignore their labels. */
+/** Throws if the daemon is dockerd, which would silently ignore the labels of these flags. */
 export async function requireNetworkFlags({ client }: Session, flags: NetworkFlags): Promise<void> {
   if (Object.keys(networkLabels(flags)).length === 0) return;
-  const text = `the daemon at ${client.host} has neither --encrypted nor --data-path-from: upgrade it first`;
-  await requireFeature(client, "private-traffic", text);
-}
-
-/** Verifies that the named overlay networks (default: all) are encrypted, since an older leader ignores the request. */
-export async function checkEncrypted(
-  { client }: Session,
-  names?: readonly string[],
-): Promise<void> {
-  const unencrypted = (await client.networks.list()).find(
-    ({ Name, Driver, Options }) =>
-      Driver === "overlay" &&
-      (names?.includes(Name) ?? true) &&
-      Options?.["encrypted"] === undefined,
-  );
-  if (unencrypted === undefined) return;
-  const text = `network ${unencrypted.Name} is not encrypted, because the leader's version of Skep cannot change it: upgrade all nodes, and repeat this command`;
-  throw failedPrecondition(text);
+  await requireSkepd(client, "--encrypted and --data-path-from");
 }

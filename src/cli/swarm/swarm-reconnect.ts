@@ -38,7 +38,7 @@ async function reconnect(
   for (const { Role, Addr } of Nodes.filter((node) => !node.Connected)) {
     session.warn(
       Role === "worker"
-        ? `the worker at ${Addr} has not connected to that leader: run this command there, with the address of a manager. If it has an older version of Skep, run the command of "skep swarm join-token worker" there instead`
+        ? `the worker at ${Addr} has not connected to that leader: run this command there, with the address of a manager`
         : `the manager at ${Addr} does not follow that leader. If it belongs to a restored swarm, stop the old managers first; otherwise run this command there`,
     );
   }

@@ -134,11 +134,11 @@ async function backUp(
 ): Promise<void> {
   const { LastBackup, Images } = await session.client.repository.backUp({ images: awaitsImages });
   session.print(`Saved the swarm as snapshot ${LastBackup && shortBackupId(LastBackup.Snapshot)}.`);
-  if (!awaitsImages && Images && Images.Saved < Images.Needed)
+  if (!awaitsImages && Images.Saved < Images.Needed)
     session.print(
       "Its images follow in the background; `skep swarm repository backup` waits for them.",
     );
-  for (const error of Images?.Errors ?? []) session.warn(escapeControl(error));
+  for (const error of Images.Errors) session.warn(escapeControl(error));
 }
 
 async function show(session: Session, { json }: { json?: boolean }): Promise<void> {

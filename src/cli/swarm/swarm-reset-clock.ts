@@ -1,11 +1,8 @@
 import type { Command } from "commander";
 import type { ClockResetJson } from "../../api/wire/clock-reset.ts";
 import { elapsedInWords } from "../../base/elapsed.ts";
-import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { confirm } from "../input/confirm.ts";
 import type { OpenSession } from "../session.ts";
-
-const explain = explainOldDaemon("skep swarm reset-clock");
 
 /** Adds `skep swarm reset-clock`. */
 export function addResetClockCommand(swarm: Command, open: OpenSession): void {
@@ -16,7 +13,7 @@ export function addResetClockCommand(swarm: Command, open: OpenSession): void {
     .option("-y, --yes", "do not ask in a terminal")
     .action(async (flags: { dryRun?: boolean; yes?: boolean }) => {
       const session = open();
-      const plan = await session.client.swarm.planClockReset().catch(explain);
+      const plan = await session.client.swarm.planClockReset();
       if (plan.From === plan.To) {
         session.print("The swarm's clock is not ahead, so there is nothing to reset.");
         return;

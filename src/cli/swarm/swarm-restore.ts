@@ -177,7 +177,7 @@ async function finish(
       'Tasks whose volumes were on lost nodes wait until you run "skep volume restore --all".',
     );
   }
-  // An older daemon has no floating addresses.
+  // The swarm is restored, so a failure to list them must not fail the command.
   const addresses = await session.client.addresses.list().catch(() => []);
   for (const { Address, Problem } of addresses)
     if (Problem) session.warn(`address ${Address}: ${Problem}`);

@@ -1,13 +1,12 @@
 import type { Command } from "commander";
 import { clausesOf } from "../../base/message-layout.ts";
-import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { parseDuration } from "../../project/values/values.ts";
 import { suggestNames } from "../project/name-suggestions.ts";
 import { fullServiceNames, fullVolumeNames, serviceStacks } from "../project/short-names.ts";
 import type { OpenSession, Session } from "../session.ts";
 import type { ObjectKind } from "../stacks/object-names.ts";
-import { listVolumesIfSupported } from "../volumes/volume-calls.ts";
+import { listVolumes } from "../volumes/volume-calls.ts";
 
 interface SilenceFlags {
   readonly kind?: string;
@@ -17,7 +16,6 @@ interface SilenceFlags {
 
 const nameHelp = "the name of a node, service, volume, site or stack (default: any)";
 const kindHelp = 'a kind of problem, as "skep status" shows it (default: any)';
-const explain = explainOldDaemon("skep swarm silence");
 const kinds: readonly ObjectKind[] = ["node", "stack", "service", "volume", "route"];
 
 /** Adds `skep swarm silence` and `unsilence`. */
@@ -37,9 +35,12 @@ export function addSilenceCommands(swarm: Command, open: OpenSession): void {
         const For = parseDuration("--for", time);
         const session = open();
         const Name = name && (await fullNameOf(session, name));
-        const { Problems, Silences } = await session.client.swarm
-          .silence({ Kind, Name, For, EvenIfWorse })
-          .catch(explain);
+        const { Problems, Silences } = await session.client.swarm.silence({
+          Kind,
+          Name,
+          For,
+          EvenIfWorse,
+        });
         if (Name && Problems.length === 0 && !(await isKnown(session, Name)))
           session.warn(
             `no node, service, volume, site or stack is named ${Name} at the moment${await suggestNames(session, [{ name: Name, kinds }])}`,
@@ -65,11 +66,9 @@ export function addSilenceCommands(swarm: Command, open: OpenSession): void {
       const end = (target: string | undefined) =>
         session.client.swarm.unsilence({ Kind, Name: target });
       // Fall back to the name as typed, which is what a silence stores if nothing matched it at the time.
-      await end(Name)
-        .catch((error: unknown) =>
-          Name !== name && hasStatus(error, 404) ? end(name) : Promise.reject(error),
-        )
-        .catch(explain);
+      await end(Name).catch((error: unknown) =>
+        Name !== name && hasStatus(error, 404) ? end(name) : Promise.reject(error),
+      );
       session.print("The silence has ended.");
     });
 }
@@ -85,7 +84,7 @@ async function isKnown(session: Session, name: string): Promise<boolean> {
   const [services, nodes, volumes, { Routes }] = await Promise.all([
     serviceStacks(session),
     session.client.nodes.list(),
-    listVolumesIfSupported(session, {}),
+    listVolumes(session, {}),
     session.client.routes.list(),
   ]);
   return [

@@ -1,9 +1,7 @@
 import type { Command } from "commander";
-import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
-import { requiredKindOf, webhookKinds, webhookKindsText } from "../../api/syntax/webhook-kinds.ts";
+import { webhookKinds, webhookKindsText } from "../../api/syntax/webhook-kinds.ts";
 import type { WebhookSpecJson } from "../../api/wire/problem.ts";
 import { invalidArgument } from "../../base/errors.ts";
-import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { invalid, parseChoice, parseDuration } from "../../project/values/values.ts";
 import { readSecret } from "../input/read-secret.ts";
 import { jsonOption } from "../output/json-option.ts";
@@ -17,8 +15,6 @@ interface SetOptions {
   name?: string;
   heartbeat?: string;
 }
-
-const explain = explainOldDaemon("skep swarm webhook");
 
 /** Adds `skep swarm webhook` and its commands. */
 export function addWebhookCommands(swarm: Command, open: OpenSession): void {
@@ -48,7 +44,7 @@ export function addWebhookCommands(swarm: Command, open: OpenSession): void {
     .description("Let the leader send a test message")
     .action(async () => {
       const session = open();
-      const { Server, HeartbeatServer } = await session.client.webhook.test().catch(explain);
+      const { Server, HeartbeatServer } = await session.client.webhook.test();
       if (Server) session.print(`${Server} has taken the test message.`);
       if (HeartbeatServer) session.print(`${HeartbeatServer} has taken the heartbeat.`);
     });
@@ -57,7 +53,7 @@ export function addWebhookCommands(swarm: Command, open: OpenSession): void {
     .description("Remove the webhook")
     .action(async () => {
       const session = open();
-      await session.client.webhook.unset().catch(explain);
+      await session.client.webhook.unset();
       session.print("The swarm has no webhook now.");
     });
 }
@@ -76,16 +72,7 @@ async function setWebhook(
   };
   if (body.URL === "") throw invalidArgument("the webhook's URL is empty");
   if (heartbeat === "") throw invalid("--heartbeat", heartbeat, 'a URL or "off"');
-  const { Server, Kind, HeartbeatServer } = await session.client.webhook.set(body).catch(explain);
-  const requiredKind = body.URL && URL.canParse(body.URL) && requiredKindOf(new URL(body.URL));
-  if (requiredKind && requiredKind !== Kind)
-    session.warn(
-      `${Server} will reject the alerts until you upgrade all managers to ${firstVersion("more-webhooks")}`,
-    );
-  if (body.HeartbeatURL && !HeartbeatServer)
-    throw new Error(
-      `the webhook is set without its heartbeat: upgrade all managers to ${firstVersion("heartbeat")} first`,
-    );
+  const { Server, Kind, HeartbeatServer } = await session.client.webhook.set(body);
   if (heartbeat !== undefined || !Server)
     session.print(
       HeartbeatServer
@@ -97,7 +84,7 @@ async function setWebhook(
 }
 
 async function show(session: Session, { json }: { json?: boolean }): Promise<void> {
-  const webhook = await session.client.webhook.inspect().catch(explain);
+  const webhook = await session.client.webhook.inspect();
   if (json === true) return session.print(JSON.stringify(webhook, undefined, 4));
   const { DeliveredAt } = webhook;
   session.print(

@@ -1,7 +1,5 @@
 import type { ClusterMetricsJson } from "../../api/wire/metrics.ts";
-import { ClusterError } from "../../base/errors.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
-import { hasReason } from "../../client/routes/api-error.ts";
 import type { Selection } from "./selection.ts";
 
 /** The query for the values that a selection needs. */
@@ -19,8 +17,6 @@ export async function fetchMetrics(
     return await client.swarm.metrics({ ...queryOf(selection), signal });
   } catch (error) {
     if (signal.aborted) return undefined;
-    if (!hasReason(error, "unknown-route")) throw error;
-    const text = "this daemon has no metrics of the cluster: skep top needs a current skepd";
-    throw new ClusterError("UNIMPLEMENTED", text, { cause: error });
+    throw error;
   }
 }

@@ -1,5 +1,4 @@
 import type { MetricName } from "../../api/syntax/metric-definitions.ts";
-import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { SubjectTimeSeriesJson, TimeSeriesResponseJson } from "../../api/wire/history.ts";
 import type {
   ClusterMetricsJson,
@@ -8,7 +7,6 @@ import type {
 } from "../../api/wire/metrics.ts";
 import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
-import { hasReason } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
 import { timeSeconds } from "../input/times.ts";
 import { localTime, zonedTime } from "../text/local-time.ts";
@@ -58,7 +56,7 @@ function toHistoricalMetrics(
 ) {
   const at = zonedTime(seconds * 1_000);
   if (Subjects.length === 0) {
-    const text = `nothing is recorded for ${at}; the record has the last 30 days, except for times without a leader of version ${firstVersion("history")} or later`;
+    const text = `nothing is recorded for ${at}; the record has the last 30 days, except for times without a leader`;
     throw new ClusterError("NOT_FOUND", text);
   }
   const subjectsOfKind = (kind: "service" | "node"): SubjectTimeSeriesJson[] => {
@@ -94,6 +92,7 @@ function toHistoricalMetrics(
       Nodes: hosts.map(nodeRow),
       Tasks: [],
       OmittedTasks: 0,
+      Volumes: [],
     },
     heading: `Means from ${localTime(startMs)} to ${zonedTime(startMs + StepSeconds * 1_000)}${scopeNote}`,
   };
@@ -114,14 +113,7 @@ async function fetchStep(
   // The API reads `until=0` as now.
   const since = Math.max(1, Math.floor(seconds));
   const query = { since, until: since, points: 1, kind: "service,node" };
-  let step = await client.swarm.timeSeries(query).catch((cause: unknown) => {
-    if (!hasReason(cause, "unknown-route")) throw cause;
-    throw new ClusterError(
-      "UNIMPLEMENTED",
-      `this daemon records no past: --at needs skepd ${firstVersion("history")} or later`,
-      { cause },
-    );
-  });
+  let step = await client.swarm.timeSeries(query);
   for (let page = 1; step.Next !== undefined && page < pagesMax; page += 1) {
     const next = await client.swarm.timeSeries({ ...query, after: step.Next });
     step = { ...next, Subjects: [...step.Subjects, ...next.Subjects] };

@@ -4,7 +4,6 @@ import { parseRights } from "../../api/syntax/users/rights.ts";
 import type { LoginJson, UsersJson } from "../../api/wire/user.ts";
 import { decodeLeniently } from "../../base/decode-text.ts";
 import { invalidArgument } from "../../base/errors.ts";
-import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
 import { checkUserName } from "../access/user-name.ts";
@@ -27,7 +26,6 @@ import { invitation, resolveSshEndpoint } from "./invitation.ts";
 type ChangeFlags = ChangeGuardFlags &
   Partial<Record<"key" | "keyAdd" | "keyRm" | "grant" | "revoke", string[]>>;
 
-const explain = explainOldDaemon("skep user");
 const pollMs = 200;
 /** A manager that has not reported the change after this many polls gets a warning. */
 const pollsMax = 75;
@@ -91,9 +89,7 @@ async function createOrUpdateUser(
     AddKeys: await readKeys("--key-add", flags.keyAdd),
     RemoveKeys: flags.keyRm ?? [],
   };
-  await guardedWrite(session, flags, (extras) =>
-    session.client.users[verb](name, body, extras),
-  ).catch(explain);
+  await guardedWrite(session, flags, (extras) => session.client.users[verb](name, body, extras));
   const { Users, Managers } = await waitUntilApplied(session, [name]);
   const user = Users.find(({ Name }) => Name === name);
   // The list is empty if the caller may no longer read it.
@@ -111,7 +107,7 @@ async function createOrUpdateUser(
 
 async function list(session: Session, flags: ListingFlags): Promise<void> {
   checkFormat(flags.format);
-  const { Users, Managers } = await session.client.users.list().catch(explain);
+  const { Users, Managers } = await session.client.users.list();
   const rows = Users.map(({ Name, Rights, Keys }) => [
     Name,
     Rights.join(", "),
@@ -130,9 +126,7 @@ async function remove(
   const removed: string[] = [];
   try {
     await forEachName(session, names, async (name) => {
-      await guardedWrite(session, flags, (extras) =>
-        session.client.users.remove(name, extras),
-      ).catch(explain);
+      await guardedWrite(session, flags, (extras) => session.client.users.remove(name, extras));
       removed.push(name);
       return name;
     });

@@ -4,7 +4,6 @@ import { adaptivePollDelay } from "../pause.ts";
 import { withRetry } from "../retry-request.ts";
 import type { Session, WaitFlags } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
-import { requiringVolumeSupport } from "./older-versions/unknown-routes.ts";
 import { backupProgressText } from "./volume-texts.ts";
 
 const pollMs = 300;
@@ -15,7 +14,7 @@ export async function backUpVolume(
   name: string,
   { detach, quiet }: WaitFlags,
 ): Promise<void> {
-  const { ID } = await requiringVolumeSupport(session.client.backups.start(name));
+  const { ID } = await session.client.backups.start(name);
   if (detach === true) return session.print(name);
   const progress = new Progress(session);
   const pause = adaptivePollDelay(session.interrupted, pollMs);

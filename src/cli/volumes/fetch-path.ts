@@ -13,7 +13,6 @@ import { shortBackupId } from "../output/units.ts";
 import type { Session } from "../session.ts";
 import { timeText } from "./back-up-volume.ts";
 import { parseBackupChoice } from "./backup-choice.ts";
-import { requiringRestoreSupport } from "./older-versions/unknown-routes.ts";
 
 export interface FetchRequest {
   readonly volume: string;
@@ -32,9 +31,10 @@ export async function fetchPath(
   const names = posix.resolve("/", path).split("/").filter(Boolean);
   const target =
     destination === "-" ? undefined : await resolveTarget(destination, names.at(-1) ?? volume);
-  const response = await requiringRestoreSupport(
-    session.client.backups.fetch(volume, { ...query, signal: session.interrupted }),
-  );
+  const response = await session.client.backups.fetch(volume, {
+    ...query,
+    signal: session.interrupted,
+  });
   const fetched = JSON.parse(String(response.headers[fetchedHeader.toLowerCase()])) as FetchedJson;
   try {
     if (target === undefined) return await pipeline(response, process.stdout, { end: false });

@@ -1,7 +1,6 @@
 import { ClusterError } from "../../base/errors.ts";
 import type { Session } from "../session.ts";
 import { warnIfUnknown } from "../stacks/object-names.ts";
-import { requiringSupport, requiringVolumeSupport } from "./older-versions/unknown-routes.ts";
 
 /** Runs `volume forget`. */
 export async function forgetBackups(
@@ -12,15 +11,11 @@ export async function forgetBackups(
   const { backups } = session.client;
   const counted = (count: number) => `${count} backup${count === 1 ? "" : "s"} of volume ${name}`;
   if (!yes) {
-    const { length } = await requiringVolumeSupport(backups.list(name));
+    const { length } = await backups.list(name);
     if (length === 0) throw new ClusterError("NOT_FOUND", `volume ${name} has no backups`);
     throw new Error(`this deletes ${counted(length)} for good; confirm it with --yes`);
   }
-  const { Forgotten, Kept } = await requiringSupport(
-    backups.forget(name),
-    "this request",
-    "forgetting-backups",
-  );
+  const { Forgotten, Kept } = await backups.forget(name);
   if (Forgotten > 0)
     session.print(`Deleted ${counted(Forgotten)}. The space is free within a day.`);
   else if (Kept === 0) {

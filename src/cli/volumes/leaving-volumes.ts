@@ -1,6 +1,6 @@
 import { type ClusterVolumeJson, isTracked } from "../../api/wire/cluster-volume.ts";
 import type { Session } from "../session.ts";
-import { listVolumesIfSupported } from "./volume-calls.ts";
+import { listVolumes } from "./volume-calls.ts";
 
 /** The volumes of a drained node. */
 export interface LeavingVolumes {
@@ -18,7 +18,7 @@ export async function readLeavingVolumes(
   session: Session,
   nodeId: string,
 ): Promise<LeavingVolumes> {
-  const volumes = await listVolumesIfSupported(session, { node: [nodeId] });
+  const volumes = await listVolumes(session, { node: [nodeId] });
   const services = volumes.length === 0 ? [] : await session.client.services.list();
   return leavingVolumes(nodeId, volumes, new Set(services.map(({ Spec }) => Spec.Name)));
 }

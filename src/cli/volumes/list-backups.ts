@@ -6,7 +6,6 @@ import { escapeControl } from "../text/escape-control.ts";
 import { checkFormat } from "../text/list.ts";
 import { timeText } from "./back-up-volume.ts";
 import { printEvenIfIncomplete } from "./incomplete-listing.ts";
-import { requiringVolumeSupport } from "./older-versions/unknown-routes.ts";
 import { verifyNotes } from "./verify-volume.ts";
 import { backupProgressText } from "./volume-texts.ts";
 
@@ -41,9 +40,9 @@ async function printBackups(
 ): Promise<void> {
   const { client } = session;
   const query = { all: options.all, partial };
-  const backups = await requiringVolumeSupport(
-    name === undefined ? client.backups.listAll(query) : client.backups.list(name, query),
-  );
+  const backups = await (name === undefined
+    ? client.backups.listAll(query)
+    : client.backups.list(name, query));
   const notes = name === undefined ? [] : await notesOf(session, name, backups.length > 0);
   for (const { ID, KeptUntil } of name === undefined ? [] : backups) {
     if (KeptUntil === undefined || parseTime(KeptUntil) < session.now()) continue;

@@ -3,7 +3,6 @@ import { formatBytes } from "../../base/size.ts";
 import { filterQuery, type ListingFlags, labelsText, printList, type Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { checkFormat } from "../text/list.ts";
-import { requiringVolumeSupport } from "./older-versions/unknown-routes.ts";
 import { backupText, staleCopyText, volumeNotes } from "./volume-texts.ts";
 
 const columns = [
@@ -23,7 +22,7 @@ const columns = [
 export async function listClusterVolumes(session: Session, options: ListingFlags): Promise<void> {
   checkFormat(options.format);
   const filters = filterQuery(options.filter);
-  const volumes = await requiringVolumeSupport(session.client.clusterVolumes.list({ filters }));
+  const volumes = await session.client.clusterVolumes.list({ filters });
   const key = ({ ID, Hostname }: ClusterVolumeJson): string => `${ID} ${Hostname}`;
   volumes.sort((a, b) => key(a).localeCompare(key(b), "en", { numeric: true }));
   const nowMs = session.now();

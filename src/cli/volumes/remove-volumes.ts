@@ -2,14 +2,13 @@ import { isTracked, type RemovedCopyJson } from "../../api/wire/cluster-volume.t
 import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { failedPrecondition } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
-import { hasReason, hasStatus } from "../../client/routes/api-error.ts";
+import { hasReason, isNotFound } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
 import { shortId } from "../output/units.ts";
 import { retryFor } from "../retry-request.ts";
 import { forEachName, type Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
-import { requiringVolumeSupport } from "./older-versions/unknown-routes.ts";
 
 /** How long a node-local volume command waits for the leader. */
 const lookupMsMax = 3_000;
@@ -27,16 +26,14 @@ export async function removeClusterVolumes(
   await forEachName(session, names, async (name) => {
     try {
       const remove = () => session.client.clusterVolumes.remove(name, { copy });
-      const { Copies } = await requiringVolumeSupport(
-        retryFor(session, remove, {
-          when: (error) => hasReason(error, "task-stopping"),
-          timeoutMs: stoppingMsMax,
-          pauseMs: stoppingPollMs,
-        }),
-      );
+      const { Copies } = await retryFor(session, remove, {
+        when: (error) => hasReason(error, "task-stopping"),
+        timeoutMs: stoppingMsMax,
+        pauseMs: stoppingPollMs,
+      });
       return copy === undefined ? name : Copies.map(copyLine).join("\n");
     } catch (error) {
-      if (options.force === true && hasStatus(error, 404)) return name;
+      if (options.force === true && isNotFound(error)) return name;
       throw error;
     }
   });
@@ -49,9 +46,7 @@ export async function pruneClusterVolumes(
   force: boolean,
 ): Promise<void> {
   const query = { all, dryRun: !force };
-  const { Copies, Skipped = [] } = await requiringVolumeSupport(
-    session.client.clusterVolumes.prune(query),
-  );
+  const { Copies, Skipped = [] } = await session.client.clusterVolumes.prune(query);
   for (const { Volume, ID, Hostname } of Skipped) {
     const text = `the copy of volume ${Volume} on ${Hostname} is kept, because it may have writes that the volume lacks; delete it with "skep volume rm --cluster --copy ${shortId(ID)} ${Volume}"`;
     session.warn(escapeControl(text));

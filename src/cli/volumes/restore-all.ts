@@ -5,7 +5,6 @@ import { invalid } from "../../project/values/values.ts";
 import { formatUserError, type Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { hostPathDatabaseTexts, lostVolumesInOrder, noBackupText } from "./lost-volumes.ts";
-import { requiringVolumeSupport } from "./older-versions/unknown-routes.ts";
 import {
   type Attempt,
   confirmRestores,
@@ -25,9 +24,7 @@ export async function restoreAllLost(
   if (query.at !== undefined && !query.at.includes(":")) {
     throw invalid("--at", query.at, "a time, because an ID names the backup of only one volume");
   }
-  const lost = lostVolumesInOrder(
-    await requiringVolumeSupport(session.client.clusterVolumes.list()),
-  );
+  const lost = lostVolumesInOrder(await session.client.clusterVolumes.list());
   if (lost.length === 0 && options.quiet !== true) {
     session.print("no volume needs a restore: none is unreachable or lost");
   }
@@ -46,11 +43,10 @@ export async function restoreAllLost(
   const restores = await confirmRestores(session, requested, options, attempt);
   const isInUse = ({ name }: Restore) =>
     lost.some(({ ID, Users }) => ID === name && Users.length > 0);
-  const startedIds = new Set<string>();
   const users: string[] = [];
   // The unused volumes wait, so that they take neither bandwidth nor disk space from the others.
   for (const batch of [restores.filter(isInUse), restores.filter((it) => !isInUse(it))])
-    users.push(...(await restoreTogether(session, batch, startedIds, options, attempt)));
+    users.push(...(await restoreTogether(session, batch, options, attempt)));
   // A service may need several of the volumes, so it is awaited only after the last one.
   await waitForUsers(session, users, options);
   if (problems.length > 0) throw new Error([...new Set(problems)].join("\n"));
@@ -61,19 +57,14 @@ export async function restoreAllLost(
 async function restoreTogether(
   session: Session,
   restores: readonly Restore[],
-  startedIds: Set<string>,
   options: RestoreOptions,
   attempt: Attempt,
 ): Promise<string[]> {
   const transfers = new Map<string, TransferStartedJson>();
   for (const restore of restores) {
-    // An older leader makes no plan, so a volume may have been restored together with an earlier one.
-    if (startedIds.has(restore.name)) continue;
     await attempt(restore.name, async () => {
       if (session.interrupted.aborted) throw new Error(`volume ${restore.name} was not restored`);
-      const started = await startRestore(session, restore, options);
-      for (const id of started.Volumes) startedIds.add(id);
-      transfers.set(restore.name, started);
+      transfers.set(restore.name, await startRestore(session, restore, options));
     });
   }
   const users: string[] = [];

@@ -2,11 +2,6 @@ import type { RestoreStartedJson } from "../../api/wire/volume-backup.ts";
 import { confirm, mayAsk } from "../input/confirm.ts";
 import { shortBackupId } from "../output/units.ts";
 import type { Session, WaitFlags } from "../session.ts";
-import {
-  requiringRestoreSupport,
-  requiringVolumeSupport,
-  unlessTooOld,
-} from "./older-versions/unknown-routes.ts";
 import { planLines, timeAndAge } from "./restore-plan.ts";
 import { confirmedQuery } from "./volume-texts.ts";
 
@@ -53,18 +48,10 @@ export async function confirmRestores(
   for (const { name, query } of requested) {
     if (planned.has(name)) continue;
     await attempt(name, async () => {
-      const fullPlan = await unlessTooOld(
-        session.client.backups.planRestore(name, { ...query, into: options.into }),
-      );
-      if (fullPlan === undefined) {
-        const others = options.alone ? "" : ", and may replace every volume that was saved with it";
-        if (mayAsk(options))
-          session.warn(
-            `the managers are too old to preview a restore: it replaces volume ${options.into ?? name}${others}`,
-          );
-        restores.push({ name, query });
-        return;
-      }
+      const fullPlan = await session.client.backups.planRestore(name, {
+        ...query,
+        into: options.into,
+      });
       const plan = { ...fullPlan, Volumes: fullPlan.Volumes.filter(({ ID }) => !planned.has(ID)) };
       for (const { ID } of plan.Volumes) planned.add(ID);
       if (mayAsk(options)) for (const line of planLines(plan, session.now())) session.print(line);
@@ -84,8 +71,8 @@ export async function startRestore(
   const { into = name } = options;
   const { backups } = session.client;
   const started = await (into === name
-    ? requiringVolumeSupport(backups.restore(name, query))
-    : requiringRestoreSupport(backups.restoreInto(name, into, query)));
+    ? backups.restore(name, query)
+    : backups.restoreInto(name, into, query));
   const { ID, Time } = started.Backup;
   if (options.quiet !== true) {
     const from = into === name ? "" : `, from volume ${name}`;

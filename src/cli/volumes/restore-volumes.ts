@@ -3,7 +3,6 @@ import { confirm, mayAsk } from "../input/confirm.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
 import type { Session } from "../session.ts";
 import { parseBackupChoice } from "./backup-choice.ts";
-import { requiringCopySupport } from "./older-versions/unknown-routes.ts";
 import { parseCopy } from "./remove-volumes.ts";
 import { restoreAllLost } from "./restore-all.ts";
 import {
@@ -13,7 +12,7 @@ import {
   startRestore,
 } from "./restore-steps.ts";
 import { withUndoHint } from "./undo-hint.ts";
-import { listVolumesIfSupported } from "./volume-calls.ts";
+import { listVolumes } from "./volume-calls.ts";
 import { waitForTransfer, waitForUsers } from "./wait-for-transfer.ts";
 
 /** Runs `volume restore`. */
@@ -80,15 +79,12 @@ async function confirmCopy(
   options: RestoreOptions,
 ) {
   const { into = name } = options;
-  const volumes = mayAsk(options) ? await listVolumesIfSupported(session, {}) : [];
+  const volumes = mayAsk(options) ? await listVolumes(session, {}) : [];
   const target = volumes.find(({ ID }) => ID === into);
   if (target !== undefined) {
     const restarts = target.Users.length > 0 ? `; this restarts ${target.Users.join(", ")}` : "";
     session.print(`volume ${into} gets the data of copy ${copy} of volume ${name}${restarts}`);
     await confirm("Restore, and set the present data aside?", options);
   }
-  return () =>
-    requiringCopySupport(
-      session.client.clusterVolumes.restoreCopy(name, copy, into, { node, alone }),
-    );
+  return () => session.client.clusterVolumes.restoreCopy(name, copy, into, { node, alone });
 }

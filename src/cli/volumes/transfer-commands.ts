@@ -2,7 +2,6 @@ import { type Command, Option } from "commander";
 import { nodeRefOf } from "../input/node-ref.ts";
 import type { OpenSession, Session, WaitFlags } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
-import { requiringVolumeSupport } from "./older-versions/unknown-routes.ts";
 import { parseCopy } from "./remove-volumes.ts";
 import { withUndoHint } from "./undo-hint.ts";
 import { getVolumes } from "./volume-calls.ts";
@@ -56,7 +55,7 @@ async function transfer(
 ): Promise<string[]> {
   const { copy, empty, alone } = options;
   const query = { node: await nodeRefOf(session, node), copy, empty, alone };
-  const started = await requiringVolumeSupport(session.client.clusterVolumes[verb](name, query));
+  const started = await session.client.clusterVolumes[verb](name, query);
   if (started.Warning !== undefined) session.warn(started.Warning);
   if (started.TransferID === "") {
     // No transfer was needed, so just show where the volume is.

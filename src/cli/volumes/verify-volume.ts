@@ -5,7 +5,6 @@ import { withRetry } from "../retry-request.ts";
 import type { Session, WaitFlags } from "../session.ts";
 import { timeText } from "./back-up-volume.ts";
 import { parseBackupChoice } from "./backup-choice.ts";
-import { requiringRestoreSupport } from "./older-versions/unknown-routes.ts";
 
 export interface VerifyOptions extends WaitFlags {
   readonly at?: string;
@@ -20,7 +19,7 @@ export async function verifyVolume(
   { at, detach, quiet }: VerifyOptions,
 ): Promise<void> {
   const query = { at: at === undefined ? undefined : parseBackupChoice(at, session.now()) };
-  const { ID, Backup } = await requiringRestoreSupport(session.client.backups.verify(name, query));
+  const { ID, Backup } = await session.client.backups.verify(name, query);
   const backup = `backup ${shortBackupId(Backup.ID)}`;
   const report = (text: string) => quiet === true || session.print(`volume ${name}: ${text}`);
   report(`restoring ${backup} of ${timeText(Backup.Time)} beside the volume`);

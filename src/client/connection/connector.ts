@@ -50,7 +50,7 @@ export class Connector {
   }
 
   get isMultiplexed(): boolean {
-    return this.#failover !== undefined && !this.#failover.hosts.current?.isLegacy;
+    return this.#failover !== undefined && !this.#failover.hosts.current?.isPlain;
   }
 
   async run<T>(request: Request<T>): Promise<T> {

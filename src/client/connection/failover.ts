@@ -60,7 +60,7 @@ export class Failover {
         return await response;
       } catch (error) {
         if (request.signal?.aborted) throw error;
-        this.#closeFailedLegacyLink(link, error);
+        this.#closeFailedPlainLink(link, error);
         const isLost = link.failure !== undefined && !(error instanceof ApiError);
         if (request.kind === "write") throw isLost ? unknownOutcomeError(link.failure) : error;
         const mayRepeat = tries < triesMax && !this.#deps.interrupted?.aborted;
@@ -83,9 +83,8 @@ export class Failover {
     const found = this.#awaitSearch(search, signal);
     const first = await Promise.race([search.first, found]);
     // Send speculatively, before the daemon has reported its status, to save a round trip. The response is used only if
-    // that host is chosen, and its daemon is not legacy (too old for multiplexing).
-    const maySpeculate =
-      kind === "plain-read" && !first.status && !first.isLegacy && !first.failure;
+    // that host is chosen, and its link is multiplexed.
+    const maySpeculate = kind === "plain-read" && !first.status && !first.isPlain && !first.failure;
     const speculative = maySpeculate ? send(first) : undefined;
     speculative?.catch(() => {});
     let link: Link | undefined;
@@ -96,7 +95,7 @@ export class Failover {
         first.close(new ClusterError("UNAVAILABLE", `${first.host} was passed over`));
     }
     await this.#updateKnownCluster(link);
-    const canUseSpeculative = speculative && link === first && !link.isLegacy;
+    const canUseSpeculative = speculative && link === first && !link.isPlain;
     return { link, response: canUseSpeculative ? speculative : send(link) };
   }
 
@@ -137,9 +136,9 @@ export class Failover {
     return other.host !== link.host && this.hosts.isGood(other);
   }
 
-  // A legacy daemon pushes no status updates, so only a failed request reveals that it is gone or demoted.
-  #closeFailedLegacyLink(link: Link, error: unknown): void {
-    if (!link.isLegacy || !this.hosts.isClusterEndpoint) return;
+  // A plain link gets no status updates, so only a failed request reveals that its daemon is gone or demoted.
+  #closeFailedPlainLink(link: Link, error: unknown): void {
+    if (!link.isPlain || !this.hosts.isClusterEndpoint) return;
     if (isClusterError(error, "UNAVAILABLE") || hasStatus(error, 503))
       link.close(new ClusterError("UNAVAILABLE", errorMessage(error)));
   }

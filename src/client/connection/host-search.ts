@@ -11,12 +11,8 @@ import {
 import { type Endpoint, parseAddress, splitHosts } from "./endpoint.ts";
 import { hostsToTry, managerAddresses } from "./known-cluster.ts";
 import { Link } from "./link.ts";
-import {
-  fetchLegacyLinkStatus,
-  type StatusApi,
-  unknownLinkStatus,
-} from "./older-versions/legacy-status.ts";
 import { openTransport } from "./open-transport.ts";
+import { pollLinkStatus, type StatusApi, unknownLinkStatus } from "./polled-status.ts";
 import type { DaemonTarget } from "./transport.ts";
 
 /** Backoff before retrying a failed host, if there are others. `ufw limit` allows five logins in 30 seconds. */
@@ -126,8 +122,8 @@ export class HostSearch {
     const { status, failure } = link;
     const ageMs = this.#deps.clock.monotonic() - link.sinceMs;
     const isFromEarlierSearch = !this.#opened.has(link);
-    // Reopen old links that failed, and those to legacy daemons, which do not push status updates.
-    if (isFromEarlierSearch && (failure || link.isLegacy)) {
+    // Reopen old links that failed, and plain ones, which get no status updates.
+    if (isFromEarlierSearch && (failure || link.isPlain)) {
       const isBackingOff = hostCount > 1 && !status && ageMs < backoffMs;
       return { host, state: isBackingOff ? "failed" : "untried" };
     }
@@ -152,9 +148,9 @@ export class HostSearch {
       {
         clock,
         loginSecondsMax: isFirstInteractiveLogin ? interactiveLoginSecondsMax : loginSecondsMax,
-        fetchLegacyStatus: async (target, signal) =>
+        pollStatus: async (target, signal) =>
           this.isClusterEndpoint
-            ? fetchLegacyLinkStatus(apiOf(target), this.endpoint.cluster, signal)
+            ? pollLinkStatus(apiOf(target), this.endpoint.cluster, signal)
             : unknownLinkStatus,
         onChange: () => this.#wake(),
       },

@@ -15,23 +15,23 @@ export interface LinkDeps {
   readonly clock: Clock;
   /** How long the login and the first answer may take. */
   readonly loginSecondsMax: number;
-  /** Fetches the status of a legacy daemon, which does not push it. */
-  fetchLegacyStatus(target: DaemonTarget, signal: AbortSignal): Promise<LinkStatusJson>;
+  /** Fetches the status over a plain link, on which the daemon does not push it. */
+  pollStatus(target: DaemonTarget, signal: AbortSignal): Promise<LinkStatusJson>;
   /** Called when the link gets a new status, or fails. */
   onChange(): void;
 }
 
 /**
- * A single connection to a daemon, over which all requests are multiplexed. For a legacy daemon that rejects the
- * upgrade, falls back to one connection per request.
+ * A single connection to a daemon, over which all requests are multiplexed. If the upgrade is rejected, as by
+ * dockerd or a proxy, the link is "plain": it makes one connection per request.
  */
 export class Link implements DaemonTarget {
   readonly host: string;
-  /** Usable immediately. If the daemon turns out to be legacy, early requests fail without having been processed. */
+  /** Usable immediately. If the link turns out to be plain, early requests fail without having been processed. */
   transport: Transport;
   status: LinkStatusJson | undefined;
   failure: Error | undefined;
-  isLegacy = false;
+  isPlain = false;
   /** When the link was opened or, after a failure, when it failed. */
   sinceMs: number;
   readonly #direct: DaemonTarget;
@@ -60,14 +60,14 @@ export class Link implements DaemonTarget {
       return channel;
     };
     const createConnection = (_: unknown, fail: (error: Error) => void) =>
-      this.failure || this.isLegacy ? fail(hangUpError()) : dial();
+      this.failure || this.isPlain ? fail(hangUpError()) : dial();
     const agent = Object.assign(new Agent({ maxSockets: channelsMax / 2 }), { createConnection });
     this.transport = { options: { agent }, dial };
-    // The fallback for a legacy daemon destroys this connection on purpose, which is not a failure.
+    // The fallback to a plain link destroys this connection on purpose, which is not a failure.
     this.#connection
       .on("data", (chunk: Buffer) => this.#onData(chunk))
-      .on("error", (error) => this.isLegacy || this.#fail(error))
-      .on("end", () => this.isLegacy || this.#fail(hangUpError()))
+      .on("error", (error) => this.isPlain || this.#fail(error))
+      .on("end", () => this.isPlain || this.#fail(hangUpError()))
       .write(
         `GET ${linkPath} HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: ${linkProtocol}\r\n\r\n`,
       );
@@ -111,11 +111,11 @@ export class Link implements DaemonTarget {
   }
 
   #fallBack(): void {
-    this.isLegacy = true;
+    this.isPlain = true;
     this.transport = this.#direct.transport;
     this.#connection.destroy();
     this.#channels.handleDisconnect(hangUpError());
-    this.#deps.fetchLegacyStatus(this.#direct, this.#closed.signal).then(
+    this.#deps.pollStatus(this.#direct, this.#closed.signal).then(
       (status) => this.#onStatus(status),
       (error: Error) => this.close(error),
     );

@@ -32,6 +32,16 @@ export function hasStatus(error: unknown, ...statuses: number[]): boolean {
   return error instanceof ApiError && statuses.includes(error.status);
 }
 
+/** Whether the object of a request does not exist. An unknown route has the same status. */
+export function isNotFound(error: unknown): boolean {
+  return hasStatus(error, 404) && !hasReason(error, "unknown-route");
+}
+
+/** For `catch`, in commands that also work with dockerd: turns the error for one of Skep's own routes into undefined. */
+export function ignoreUnknownRoute(error: unknown): undefined {
+  if (!hasReason(error, "unknown-route")) throw error;
+}
+
 /** For `catch`: turns an error with one of the statuses into undefined, and passes others on. */
 export function ignoring(...statuses: number[]): (error: unknown) => undefined {
   return (error) => {

@@ -1,14 +1,9 @@
 import { reasonHeader } from "../../api/syntax/reasons/kinds.ts";
-import { ApiError, hasReason, hasStatus } from "../../client/routes/api-error.ts";
+import { ApiError, hasStatus } from "../../client/routes/api-error.ts";
 
 /** Whether the request failed for lack of permission. */
 export function isForbidden(error: unknown): boolean {
   return hasStatus(error, 403);
-}
-
-/** Whether the endpoint is unsupported, because the daemon or leader is too old or the daemon is not Skep. */
-export function isUnsupportedEndpoint(error: unknown): boolean {
-  return error instanceof ApiError && (error.status === 501 || hasReason(error, "unknown-route"));
 }
 
 export const connectionHint =

@@ -51,7 +51,7 @@ interface RowProps {
 
 function Row({ problem, consequences = [] }: RowProps) {
   const [summary, ...advice] = clausesOf(problem.Text);
-  const { Severity = "problem", Since, SilencedUntil } = problem;
+  const { Severity, Since, SilencedUntil } = problem;
   const link = linkOf(problem);
   const name = <strong>{problem.Name}</strong>;
   return (

@@ -1,4 +1,3 @@
-import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { LogLineJson, LogRecordJson } from "../../api/wire/log-line.ts";
 import { byText } from "../../base/lists.ts";
 import { SeenLines } from "../../cli/logs/seen-lines.ts";
@@ -64,10 +63,8 @@ export class LogBuffer {
   }
 }
 
-/**
- * JSON records end in "\r", then a line feed. Anything else is the plain log of a daemon that does not support JSON.
- */
+/** JSON records end in "\r", then a line feed. Anything else is the plain log of dockerd. */
 function parse(text: string): LogRecordJson {
   if (text.startsWith('{"') && text.endsWith("}\r")) return JSON.parse(text) as LogRecordJson;
-  return { error: `The log needs Skep ${firstVersion("json-logs")} or later on this manager.` };
+  return { error: "This daemon is not Skep's, so its logs cannot be shown." };
 }

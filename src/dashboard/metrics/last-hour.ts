@@ -5,7 +5,7 @@ import type { Period } from "../navigation/range.ts";
 
 /**
  * Converts the leader's one-hour metrics history to time series for a period. That history is the only source for
- * individual tasks, and for older leaders.
+ * individual tasks.
  */
 export function lastHourTimeSeries(
   history: MetricsHistoryJson,

@@ -11,15 +11,9 @@ const highShare = 0.9;
 /** The load average per core at which the load meter is full. */
 const fullLoad = 2;
 
-/** The usage meters of a host. For older nodes that report no host metrics, shows the usage of their tasks. */
+/** The usage meters of a host. */
 export function metersOf(metrics: NodeMetricsJson | undefined): Meter[] {
-  const { Host, Usage, State, TotalCPUs, TotalMemoryBytes } = metrics ?? {};
-  if (Host === undefined && Usage && State === "ready") {
-    return [
-      meter("Tasks' CPU", Usage.CPUs, TotalCPUs),
-      meter("Tasks' memory", Usage.MemoryBytes, TotalMemoryBytes),
-    ];
-  }
+  const { Host, TotalCPUs } = metrics ?? {};
   return [
     meter("CPU", Host?.CPU, 1),
     meter("Load", Host?.Load, (TotalCPUs || 1) * fullLoad, Host?.Load?.toFixed(1)),

@@ -11,12 +11,7 @@ export function NodeHistory({ name, id }: { readonly name: string; readonly id?:
   return (
     <>
       <RangeBar />
-      <Charts
-        title="The host"
-        source={{ kind: "node", name, ...(id && { live: { kind: "nodes", id } }) }}
-        panels={panels.host}
-        marks={marks}
-      />
+      <Charts title="The host" source={{ kind: "node", name }} panels={panels.host} marks={marks} />
       <Charts
         title="What used it"
         source={{ node: name }}

@@ -13,7 +13,7 @@ export function Failures({ service: { ID, Version } }: { readonly service: Servi
   // Failure records are stored in the service, so reload whenever its version changes.
   const loaded = useLoaded(api.services.failures, [ID], Version.Index);
   const { rows, more } = useFirstRows((loaded.value ?? []).toReversed(), 4);
-  if (loaded.isUnsupported || (rows.length === 0 && loaded.error === undefined)) return null;
+  if (rows.length === 0 && loaded.error === undefined) return null;
   return (
     <Card title="Failures">
       <LoadError of={loaded} />

@@ -22,7 +22,7 @@ export function Revisions({ service, onWarnings }: Props) {
   // Revisions are stored in the service, so reload whenever its version changes.
   const loaded = useLoaded(api.services.revisions, [service.ID], service.Version.Index);
   const { rows, more } = useFirstRows(loaded.value ?? [], 4);
-  if (loaded.isUnsupported || (rows.length < 2 && loaded.error === undefined)) return null;
+  if (rows.length < 2 && loaded.error === undefined) return null;
   const columns: Columns<RevisionJson> = {
     Revision: (revision) => (
       <>

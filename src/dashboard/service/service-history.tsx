@@ -1,5 +1,4 @@
 import type { ResourcesJson } from "../../api/wire/service.ts";
-import type { Ref } from "../../client/routes/api.ts";
 import { Charts, useMarks } from "../metrics/charts.tsx";
 import { panels } from "../metrics/panels.ts";
 import { RangeBar } from "../time/range-bar.tsx";
@@ -9,19 +8,19 @@ interface Props {
   readonly name: string;
   readonly title?: string;
   /** The service or task to read recent metrics from. Absent if the service was removed. */
-  readonly live?: Ref<"services" | "tasks">;
+  readonly task?: string | undefined;
   /** Per-task resource limits. */
   readonly limits?: ResourcesJson | undefined;
 }
 
 /** A service's metrics and timeline. These remain available after the service is removed. */
-export function ServiceHistory({ name, title = "Metrics", live, limits = {} }: Props) {
+export function ServiceHistory({ name, title = "Metrics", task, limits = {} }: Props) {
   return (
     <>
       <RangeBar />
       <Charts
         title={title}
-        source={{ kind: "service", name, ...(live && { live }) }}
+        source={{ kind: "service", name, ...(task && { task }) }}
         panels={panels.service}
         marks={useMarks({ service: name })}
         limits={{ cpu: (limits.NanoCPUs ?? 0) / 1e9, memory: limits.MemoryBytes ?? 0 }}

@@ -117,7 +117,7 @@ function Service({ service, taskId, hasTerminal }: Props) {
       <ServiceHistory
         name={Spec.Name}
         title={`Metrics${titleSuffix}`}
-        live={source}
+        task={source.kind === "tasks" ? source.id : undefined}
         limits={taskSpec.Resources?.Limits}
       />
       <Logs

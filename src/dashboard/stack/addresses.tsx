@@ -48,7 +48,7 @@ export function Addresses({ stack, services }: Props) {
   );
   return (
     <>
-      {!polled.isUnsupported && <LoadError of={polled} />}
+      <LoadError of={polled} />
       {routes.length + ports.length > 0 && (
         <ul class="addresses" aria-label="Addresses">
           {routes}

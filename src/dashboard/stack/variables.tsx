@@ -19,7 +19,7 @@ export function Variables({ stack, services }: Props) {
   const { rows, more } = useFirstRows(polled.value ?? [], 8);
   return (
     <Card title="Variables">
-      {!polled.isUnsupported && <LoadError of={polled} />}
+      <LoadError of={polled} />
       {rows.map(({ Name, User, UpdatedAt }) => (
         <p key={Name} class="heading stored-variable">
           <code>{Name}</code>{" "}
@@ -30,7 +30,7 @@ export function Variables({ stack, services }: Props) {
         </p>
       ))}
       {more}
-      {(polled.value?.length === 0 || polled.isUnsupported) && (
+      {polled.value?.length === 0 && (
         <p class="muted">
           None are stored with <code>skep env</code>.
         </p>

@@ -2,7 +2,6 @@ import type { ProblemJson } from "../../api/wire/problem.ts";
 import { problemGroups } from "../../cli/output/problem-groups.ts";
 import type { Health, Tone } from "./health.ts";
 
-/** Older managers report no severity; their problems are treated as critical. */
 export function problemTone({ Severity }: ProblemJson): Tone {
   return Severity === "warning" ? "busy" : "bad";
 }

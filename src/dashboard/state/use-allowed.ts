@@ -16,17 +16,14 @@ const recheckMs = 15_000;
 /** The actions of the request that is about to be sent, and its response. */
 let batch: { readonly action: string[]; readonly allowed: Promise<string[]> } | undefined;
 
-/**
- * Whether the daemon's access rules allow an action; undefined until it has answered. If it cannot answer, as an older
- * one, the action is offered, and a refusal names the missing right.
- */
+/** Whether the daemon's access rules allow an action; undefined until it has answered. */
 export function useAllowed(permission: Permission): boolean | undefined {
   const rights = useContext(KnownRights);
   const isAdmin = rights?.includes("admin") ?? false;
   const mustAsk = rights !== undefined && !isAdmin;
   const text = mustAsk ? permission.join(":") : undefined;
-  const { value, error } = useLoaded(ask, [text], String(rights), mustAsk ? recheckMs : undefined);
-  return isAdmin || (value ?? (error === undefined ? undefined : true));
+  const { value } = useLoaded(ask, [text], String(rights), mustAsk ? recheckMs : undefined);
+  return isAdmin || value;
 }
 
 // The components of one render share their requests.

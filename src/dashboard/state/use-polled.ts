@@ -1,18 +1,15 @@
 import { useCallback, useEffect, useState } from "preact/hooks";
 import { errorMessage } from "../../base/errors.ts";
-import { isForbidden, isUnsupportedEndpoint } from "../api/client.ts";
+import { isForbidden } from "../api/client.ts";
 import { whenVisible } from "./visible.ts";
 
-/** The retry delay for one-off requests, and for endpoints that the daemon does not support. */
+/** The retry delay for one-off requests. */
 const slowRetryMs = 30_000;
-const tooOld = "This needs a newer version of Skep on the managers.";
 
 export interface Polled<T> {
   /** The last successful response. It stays during errors. */
   readonly value: T | undefined;
   readonly error: string | undefined;
-  /** Whether the error is that the daemon does not support the endpoint. */
-  readonly isUnsupported: boolean;
   /** Whether the error is a 403. */
   readonly isForbidden: boolean;
   reload(): void;
@@ -59,7 +56,7 @@ export function useLoaded<T, A extends unknown[]>(
         if (active) setState((old) => (old.call === call ? { ...old, cause } : { call, cause }));
         // Do not retry a 403, since each one adds a line to the audit log.
         if (isForbidden(cause)) return;
-        if (delayMs === undefined || isUnsupportedEndpoint(cause)) delayMs = slowRetryMs;
+        delayMs ??= slowRetryMs;
       }
       if (active && delayMs !== undefined) timer = setTimeout(() => void poll(), delayMs);
     };
@@ -70,13 +67,9 @@ export function useLoaded<T, A extends unknown[]>(
     };
   }, [call, everyMs, revision, reloadCount]);
   const { value, cause }: State<T> = state.call === call ? state : { call };
-  const isUnsupported = isUnsupportedEndpoint(cause);
-  let error: string | undefined;
-  if (cause !== undefined) error = isUnsupported ? tooOld : errorMessage(cause);
   return {
     value,
-    error,
-    isUnsupported,
+    error: cause === undefined ? undefined : errorMessage(cause),
     isForbidden: isForbidden(cause),
     reload: () => setReloadCount((n) => n + 1),
   };

@@ -12,7 +12,7 @@ export interface LatestMetrics {
   readonly hosts: ReadonlyMap<string, NodeMetricsJson>;
 }
 
-/** Polls the latest metrics. The maps are empty if metrics are unavailable, e.g. when connected to dockerd. */
+/** Polls the latest metrics. The maps are empty if metrics are unavailable. */
 export function useUsage(): LatestMetrics {
   const { value, error } = usePolled(api.swarm.metrics, [{ tasks: false }], 5000);
   return useMemo(() => {

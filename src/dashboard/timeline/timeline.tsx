@@ -3,9 +3,8 @@ import { isMetricRow, shownRows } from "./shown-rows.ts";
 import "./timeline.css";
 import { useMemo, useState } from "preact/hooks";
 import type { TimelineJson } from "../../api/wire/history.ts";
-import { hasStatus } from "../../client/routes/api-error.ts";
+import { isNotFound } from "../../client/routes/api-error.ts";
 import { type TimelineRow, timelineRows } from "../../client/timeline/rows.ts";
-import { isUnsupportedEndpoint } from "../api/client.ts";
 import { api } from "../api/daemon.ts";
 import { LoadError } from "../components/load-error.tsx";
 import { Card } from "../components/page.tsx";
@@ -124,7 +123,7 @@ async function readTimeline(query: Scope & Period): Promise<TimelineJson> {
   try {
     return await api.swarm.timeline(query);
   } catch (error) {
-    if (isUnsupportedEndpoint(error) || !hasStatus(error, 404)) throw error;
+    if (!isNotFound(error)) throw error;
     // Treat a 404 as an empty timeline, since the page already reports the missing object.
     return {
       Entries: [],

@@ -37,19 +37,13 @@ function RestoreDialog({
   onClose,
 }: Props & { readonly onClose: () => void }) {
   const at = backup.ID;
-  const {
-    value: plan,
-    error,
-    isUnsupported,
-  } = useLoaded(api.backups.planRestore, [name, { at }], "");
-  const action = () =>
-    api.backups.restore(name, plan ? confirmedQuery(plan) : { at }).then(onChange);
-  const isReady = plan !== undefined || isUnsupported;
+  const { value: plan, error } = useLoaded(api.backups.planRestore, [name, { at }], "");
+  const action = plan && (() => api.backups.restore(name, confirmedQuery(plan)).then(onChange));
   return (
     <Dialog
       title={`Restore ${backup.Volume}`}
       onClose={onClose}
-      {...(isReady && { submit: { label: "Restore", danger: true, action } })}
+      {...(action && { submit: { label: "Restore", danger: true, action } })}
     >
       <p>
         These volumes get the data of <strong>{timeText(backup.Time)}</strong> (
@@ -63,14 +57,8 @@ function RestoreDialog({
             {Services.length > 0 && `, which restarts ${Services.join(", ")}`}
           </li>
         ))}
-        {isUnsupported && (
-          <li>
-            {backup.Volume}, and those that were saved with it. The managers are too old to list
-            them.
-          </li>
-        )}
       </ul>
-      {!isReady &&
+      {!plan &&
         (error ? <ErrorNotice error={error} /> : <p role="status">Reading the repository…</p>)}
       <p>
         The present data stays as a stale copy, to which <code>skep volume use</code> returns.

@@ -101,7 +101,7 @@ function valueText(value: string | undefined): string {
 }
 
 function placementOf(service: DryRunServiceJson): string {
-  const { Name, Tasks, Unplaced, Refusal, Warnings = [], VolumeNotes = [] } = service;
+  const { Name, Tasks, Unplaced, Refusal, Warnings, VolumeNotes } = service;
   if (Refusal !== "") return `service ${Name} would be refused: ${Refusal}`;
   const lines = [`service ${Name}`];
   for (const [hostname, tasks] of groupBy(Tasks, ({ Hostname }) => Hostname)) {

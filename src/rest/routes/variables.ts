@@ -51,7 +51,7 @@ async function values(request: RestRequest, { backend }: RestContext): Promise<R
   const response = await backend.cluster.getVariables({ stack: stackOf(request) });
   const json: StackValuesJson = {
     Stored: Object.fromEntries(response.variables.map(({ name, value }) => [name, value])),
-    ...(response.imports && { Imports: importsJson(response.imports) }),
+    Imports: importsJson(response.imports ?? { files: [], marks: {} }),
     ...(response.revision && { Revision: response.revision }),
     Release: response.release,
     ...(response.inputs && { Inputs: inputsJson(response.inputs) }),

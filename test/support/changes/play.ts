@@ -24,7 +24,11 @@ export class Play {
   readonly #scenario: Scenario;
   readonly #team: Team;
   readonly #envByTask = new Map<string, Values>();
-  #seen: Seen = { services: {}, production: { Stored: {}, Release: 0 }, taggedCode: undefined };
+  #seen: Seen = {
+    services: {},
+    production: { Stored: {}, Imports: { Files: [], Marks: {} }, Release: 0 },
+    taggedCode: undefined,
+  };
 
   constructor(ground: Ground, scenario: Scenario) {
     [this.#ground, this.#scenario] = [ground, scenario];

@@ -3,7 +3,7 @@ import { BoundedQueue } from "../../../src/base/async/bounded-queue.ts";
 import type { Clock } from "../../../src/base/clock.ts";
 import { ClusterError } from "../../../src/base/errors.ts";
 import type { Random } from "../../../src/base/random.ts";
-import { unknownLinkStatus } from "../../../src/client/connection/older-versions/legacy-status.ts";
+import { unknownLinkStatus } from "../../../src/client/connection/polled-status.ts";
 import { emptyDiskReport } from "../../../src/model/disk-report.ts";
 import type { ImageData } from "../../../src/model/images/image-config.ts";
 import type { ContainerData } from "../../../src/rest/backend/containers.ts";

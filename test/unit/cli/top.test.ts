@@ -81,7 +81,7 @@ describe("the screen of skep top", () => {
     MeasuredTasks: 0,
   }));
   const content = {
-    metrics: { Services, Nodes: [], Tasks: [], OmittedTasks: 0 },
+    metrics: { Services, Nodes: [], Tasks: [], OmittedTasks: 0, Volumes: [] },
     problem: "There is no leader.",
   };
 

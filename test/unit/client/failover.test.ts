@@ -174,7 +174,7 @@ describe("a client of several hosts", () => {
     assert.deepEqual(b.sockets, []);
   });
 
-  it("fails over between daemons before 0.5.0", async () => {
+  it("fails over between daemons whose links are not multiplexed", async () => {
     [a.mode, b.mode] = ["older", "older"];
     const client = ofCluster();
     assert.equal(await client.get("/x"), "a");

@@ -2,47 +2,11 @@ import assert from "node:assert/strict";
 import type { ReleaseJson } from "../../../src/api/wire/release.ts";
 import type { RouteJson } from "../../../src/api/wire/route.ts";
 import type { ServiceJson } from "../../../src/api/wire/service.ts";
-import { eventRow } from "../../../src/dashboard/events/event-row.ts";
 import {
   lastSuccessfulRelease,
   releaseHealth,
 } from "../../../src/dashboard/releases/release-state.ts";
 import { certificateHealth, routeHealth } from "../../../src/dashboard/routes/route-health.ts";
-
-describe("an event in the console", () => {
-  const digest = `sha256:${"a".repeat(64)}`;
-  const rows: readonly (readonly [string, Record<string, string>, string[]])[] = [
-    ["create", {}, ["good", "created"]],
-    ["prune", {}, ["idle", "prune"]],
-    ["update", { "replicas.old": "2", "replicas.new": "3" }, ["idle", "changed", "replicas 2 → 3"]],
-    ["update", { "updatestate.old": "completed", "updatestate.new": "" }, ["idle", "changed"]],
-    [
-      "update",
-      { "updatestate.new": "updating", "image.old": "a:1", "image.new": `a:2@${digest}` },
-      ["busy", "update started", "image a:1 → a:2@sha256:aaaaaaaaaaaa…"],
-    ],
-    ["update", { "state.old": "ready", "state.new": "down" }, ["bad", "down"]],
-    [
-      "fail",
-      { task: "web.1", node: "", cause: "no image", count: "9" },
-      ["bad", "task failed", "web.1: no image", "9 tasks have failed since the previous record"],
-    ],
-  ];
-  for (const [Action, Attributes, want] of rows) {
-    it(want.join(", "), () => {
-      const Actor = { ID: "id", Attributes };
-      const row = eventRow({
-        Type: "service",
-        Action,
-        Actor,
-        scope: "swarm",
-        time: 0,
-        timeNano: 0,
-      });
-      assert.deepEqual([row.tone, row.text, ...row.details], want);
-    });
-  }
-});
 
 describe("a release in the console", () => {
   const releases = [

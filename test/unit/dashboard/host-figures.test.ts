@@ -18,7 +18,6 @@ describe("a host in the console", () => {
       { Host },
       "CPU –, Load 46.0!, Memory 40%, Disk 93%!",
     ],
-    ["has those of its tasks with an older daemon", {}, "Tasks' CPU 1%, Tasks' memory 5%"],
     ["has none while it is down", { State: "down" }, "CPU –, Load –, Memory –, Disk –"],
   ] as const) {
     it(name, () => {

@@ -7,7 +7,7 @@ import { routeHealth } from "../../../src/dashboard/routes/route-health.ts";
 import { byUrgency, withProblems } from "../../../src/dashboard/state/problems.ts";
 import { shownRows } from "../../../src/dashboard/timeline/shown-rows.ts";
 
-const old: ProblemJson = {
+const warning: ProblemJson = {
   ID: "service/web/slow:a.test",
   Kind: "slow-route",
   Object: "service",
@@ -15,9 +15,9 @@ const old: ProblemJson = {
   Name: "web",
   Stack: "",
   Text: "",
+  Severity: "warning",
 };
-const warning: ProblemJson = { ...old, Severity: "warning" };
-const critical: ProblemJson = { ...old, Severity: "critical" };
+const critical: ProblemJson = { ...warning, Severity: "critical" };
 const silenced: ProblemJson = { ...critical, SilencedUntil: "2027-01-01T00:00:00Z" };
 
 describe("the console during an incident", () => {
@@ -26,7 +26,6 @@ describe("the console during an incident", () => {
     ["a warning", [warning], "busy"],
     ["a warning and a critical problem", [warning, critical], "bad"],
     ["a silenced problem", [silenced], "bad"],
-    ["a problem from an older manager", [old], "bad"],
   ] as const) {
     it(`shows a running service with ${name} as ${tone}`, () =>
       assert.equal(withProblems({ tone: "good", text: "running" }, problems).tone, tone));

@@ -640,16 +640,18 @@ describe("the plan of a stack", () => {
 
   it("lists placements by node, and the reasons of missing ones", () => {
     const task = (Hostname: string, Kept: boolean) => ({ Slot: 1, NodeID: "n", Hostname, Kept });
+    const notes = { Warnings: [], VolumeNotes: [] };
     const text = placementText({
       Services: [
         {
+          ...notes,
           Name: "a",
           Tasks: [task("h1", true), task("h2", false), task("h2", false)],
           Unplaced: [{ Count: 1, Explanation: "no room" }],
           Refusal: "",
         },
-        { Name: "b", Tasks: [], Unplaced: [], Refusal: "port taken" },
-        { Name: "c", Tasks: [], Unplaced: [], Refusal: "" },
+        { ...notes, Name: "b", Tasks: [], Unplaced: [], Refusal: "port taken" },
+        { ...notes, Name: "c", Tasks: [], Unplaced: [], Refusal: "" },
       ],
       ChangedSecrets: [],
     });

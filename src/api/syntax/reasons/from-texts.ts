@@ -10,14 +10,10 @@ const byMessage = new Map<string, TaskReasonKind>([
 ]);
 const pullNote = /^(pulling|unpacking) [\d.]+[kMGT]?B($|\/)/;
 
-/** Errors have had structured reasons since 0.5.0. Older clients match these texts, so the daemon must keep them. */
 const refusals: readonly [ErrorReason, RegExp][] = [
   ["unknown-route", /^page not found/],
   ["unknown-filter", /invalid filter/i],
-  ["unsupported-field", /not supported by this daemon/],
-  ["no-releases", /version of Skep without releases/],
   ["no-address", /could not (find the system's|choose an) IP address/],
-  ["no-volume", /no node has a volume/],
   ["out-of-date", /out of sequence/],
   ["in-use", /in use/],
 ];

@@ -1,4 +1,3 @@
-import { firstVersion } from "../../../api/syntax/older-versions/first-versions.ts";
 import { field } from "../../../base/json-field.ts";
 import type { Loss } from "../../../project/undo-checks/rollback-losses.ts";
 import { rollbackLosses, specsRetaining } from "../../../project/undo-checks/rollback-losses.ts";
@@ -24,8 +23,6 @@ export async function guardRollback(
   );
   const lines = lossesOf(run, plan).map(({ text }) => text);
   if (lines.length === 0) return plan;
-  // Older managers ignore the request to keep changes.
-  if (flags.keepChanges) throw cannotKeepError(lines);
   const canAsk = mayAsk(flags) && !flags.dryRun;
   const action = chooseAction({
     flag: flags.onUndo,
@@ -49,11 +46,6 @@ export async function guardRollback(
   ]);
   if (answer === "undo") return plan;
   return await guardRollback({ ...run, flags: { ...flags, keepChanges: true } }, plan);
-}
-
-function cannotKeepError(lines: readonly string[]): Error {
-  const reason = `keeping that needs Skep ${firstVersion("rollback-options")} or later on all managers`;
-  return new Error([...lines, `nothing was rolled back; ${reason}`].join("\n"));
 }
 
 // The changes that the plan would undo. Secrets in the request are rendered from current variables, so they can only

@@ -8,7 +8,7 @@ import { withRetry } from "../../retry-request.ts";
 import type { Session } from "../../session.ts";
 import { warnOfLocalData } from "../../volumes/find-paths.ts";
 import { readLeavingVolumes } from "../../volumes/leaving-volumes.ts";
-import { listVolumesIfSupported } from "../../volumes/volume-calls.ts";
+import { listVolumes } from "../../volumes/volume-calls.ts";
 import { changeNode, readNode, readNodes, setRoleAndWait } from "../change-node.ts";
 import { refreshContext } from "../choose-swarm.ts";
 import {
@@ -189,7 +189,7 @@ async function preflight(
         `${Service} ${Resumes ? `may pause until it has started on another host than ${name}` : `pauses until ${name} is back`}`,
       );
     for (const { Text } of gracefulShutdownRisks(loss)) session.warn(`without ${name}: ${Text}`);
-    await warnOfLocalData(session, node.ID, name, { mayRefuse: true });
+    await warnOfLocalData(session, node.ID, name);
     if (loss.Quorum?.Managers === 1) await warnOfOnlyManager(session, name);
   }
   if (pending.length > 0)
@@ -211,7 +211,7 @@ async function checkMoves(session: Session, node: NodeJson): Promise<void> {
 
 async function warnOfOnlyManager(session: Session, name: string): Promise<void> {
   session.warn(`${name} is the only manager, so the swarm takes no commands until it is back`);
-  for (const { ID, Hostname, Labels, Users } of await listVolumesIfSupported(session, {})) {
+  for (const { ID, Hostname, Labels, Users } of await listVolumes(session, {})) {
     const { restoreAfter = "off" } = volumeSettingsIn(Labels);
     if (restoreAfter === "off" || Hostname === name || Users.length === 0) continue;
     session.warn(

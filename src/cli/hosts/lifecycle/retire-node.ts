@@ -7,7 +7,7 @@ import { nodeRefOf } from "../../input/node-ref.ts";
 import type { Session } from "../../session.ts";
 import { warnOfLocalData } from "../../volumes/find-paths.ts";
 import { readLeavingVolumes } from "../../volumes/leaving-volumes.ts";
-import { listVolumesIfSupported } from "../../volumes/volume-calls.ts";
+import { listVolumes } from "../../volumes/volume-calls.ts";
 import { waitForTransfer } from "../../volumes/wait-for-transfer.ts";
 import {
   changeNode,
@@ -125,8 +125,7 @@ async function planRetirement(
   if (!isForced) throwIfBlocked(node, blockers);
   for (const text of [...blockers, ...gracefulShutdownRisks(loss).map(riskText)])
     userSession.warn(text);
-  if (node.Status.State !== "down")
-    await warnOfLocalData(userSession, node.ID, name, { mayRefuse: !isForced });
+  if (node.Status.State !== "down") await warnOfLocalData(userSession, node.ID, name);
 
   const successors =
     originalNodeSpec(node.Spec).Role === "manager"
@@ -269,7 +268,7 @@ async function readNodeVolumes(session: Session, node: NodeJson): Promise<Cluste
   const global = (await callWithTimeout(session.client.services.list)).filter(
     ({ Spec }) => Spec.Mode.Global,
   );
-  const volumes = await listVolumesIfSupported(session, { node: [node.ID] });
+  const volumes = await listVolumes(session, { node: [node.ID] });
   return volumesOnlyOn(
     node,
     volumes,

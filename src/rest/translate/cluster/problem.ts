@@ -34,7 +34,7 @@ function problemJson(problem: Problem): ProblemJson {
     Name: problem.name,
     Stack: problem.stack,
     Text: problem.text,
-    ...(problem.severity && { Severity: problem.severity === "critical" ? "critical" : "warning" }),
+    Severity: problem.severity === "warning" ? "warning" : "critical",
     ...(problem.isOutage && { IsOutage: true }),
     ...(problem.causeId && { CauseID: problem.causeId }),
     ...(problem.sinceMs && { Since: new Date(problem.sinceMs).toISOString() }),

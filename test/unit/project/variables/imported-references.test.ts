@@ -37,7 +37,10 @@ function checkoutOf({ keys, files }: Project) {
 
 function deploy(given: Project, Inputs?: InputsJson) {
   const checkout = checkoutOf(given);
-  const recorded = Inputs && { Inputs, Imports: Inputs.Imports };
+  const recorded = {
+    ...(Inputs && { Inputs }),
+    Imports: Inputs?.Imports ?? { Files: [], Marks: {} },
+  };
   return readCheckout(checkout, { Stored: {}, Release: 1, Hidden: [], ...recorded }, () => context);
 }
 

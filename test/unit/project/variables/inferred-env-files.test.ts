@@ -30,6 +30,7 @@ const releaseOf = (services: string | string[]) => ({
   Stored: {},
   Release: 1,
   Hidden: [],
+  Imports: { Files: [], Marks: {} },
 });
 const infer = ([written, released]: [string | string[], string | string[]]) =>
   inferFiles(sourceOf(written), true, releaseOf(released), context);

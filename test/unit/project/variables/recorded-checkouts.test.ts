@@ -44,6 +44,7 @@ function read({
     Stored: stored,
     Release: 1,
     Hidden: [],
+    Imports: { Files: [], Marks: {} },
     Compose: released,
     Inputs: { ...noInputs, Files: former },
   };

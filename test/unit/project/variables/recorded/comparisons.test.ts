@@ -33,7 +33,11 @@ function read({ shell = {}, stored = {}, envFile: [path, text] = [".env", ""] }:
     readBytes: () => undefined,
     readText: () => undefined,
   };
-  return readCheckout(checkout, { Stored: stored, Release: 0, Hidden: [] }, () => context);
+  return readCheckout(
+    checkout,
+    { Stored: stored, Release: 0, Hidden: [], Imports: { Files: [], Marks: {} } },
+    () => context,
+  );
 }
 
 function groupsOf(deployed: Sources): InputGroups {

@@ -8,7 +8,7 @@ import { checkDaemonHasFlags } from "../../../src/cli/service/privilege-flags.ts
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import { privilegeSettingsOf } from "../../../src/project/values/privilege-settings.ts";
 
-describe("a daemon without privileges of services", () => {
+describe("dockerd, which has no privileges of services,", () => {
   const server = createServer((request, response) => {
     response.writeHead(request.url === "/_ping" ? 200 : 404, { Connection: "close" }).end("{}");
   });
@@ -21,7 +21,7 @@ describe("a daemon without privileges of services", () => {
   after(() => server.close());
 
   it("is not sent labels that it would ignore", async () => {
-    await assert.rejects(checkDaemonHasFlags(client, { deviceAdd: ["/dev/a"] }), /upgrade it/);
+    await assert.rejects(checkDaemonHasFlags(client, { deviceAdd: ["/dev/a"] }), /is not Skep's, and would ignore the devices/);
     await checkDaemonHasFlags(client, { privileged: false });
   });
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { silentLogger } from "../../../../src/base/log.ts";
-import { unknownLinkStatus } from "../../../../src/client/connection/older-versions/legacy-status.ts";
+import { unknownLinkStatus } from "../../../../src/client/connection/polled-status.ts";
 import { parsePolicy } from "../../../../src/rest/access/rights.ts";
 import { RestApp } from "../../../../src/rest/app.ts";
 import { FakeBackend } from "../../../support/fakes/fake-backend.ts";

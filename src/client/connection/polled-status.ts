@@ -1,8 +1,8 @@
-import { sshIn } from "../../../api/syntax/ssh-label.ts";
-import type { LinkStatusJson } from "../../../api/wire/link.ts";
-import type { Api } from "../../routes/api.ts";
-import { ignoring } from "../../routes/api-error.ts";
-import type { KnownCluster } from "../endpoint.ts";
+import { sshIn } from "../../api/syntax/ssh-label.ts";
+import type { LinkStatusJson } from "../../api/wire/link.ts";
+import type { Api } from "../routes/api.ts";
+import { ignoring } from "../routes/api-error.ts";
+import type { KnownCluster } from "./endpoint.ts";
 
 export type StatusApi = Pick<Api<unknown, never>, "system" | "nodes">;
 
@@ -15,8 +15,8 @@ export const unknownLinkStatus: LinkStatusJson = {
   Managers: [],
 };
 
-/** Assembles a link status from /info and /nodes, for a daemon before 0.5.0 or behind a proxy that drops upgrades. */
-export async function fetchLegacyLinkStatus(
+/** Assembles a link status from /info and /nodes, for dockerd or a daemon behind a proxy that drops upgrades. */
+export async function pollLinkStatus(
   api: StatusApi,
   known: KnownCluster | undefined,
   signal: AbortSignal,
