@@ -21,7 +21,10 @@ describe("dockerd, which has no privileges of services,", () => {
   after(() => server.close());
 
   it("is not sent labels that it would ignore", async () => {
-    await assert.rejects(checkDaemonHasFlags(client, { deviceAdd: ["/dev/a"] }), /is not Skep's, and would ignore the devices/);
+    await assert.rejects(
+      checkDaemonHasFlags(client, { deviceAdd: ["/dev/a"] }),
+      /is not Skep's, and would ignore the devices/,
+    );
     await checkDaemonHasFlags(client, { privileged: false });
   });
 

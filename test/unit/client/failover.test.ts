@@ -20,7 +20,7 @@ class Daemon {
   readonly sockets: Socket[] = [];
   readonly server = createServer();
   beacon: Partial<LinkStatusJson> = {};
-  mode: "current" | "silent" | "older" = "current";
+  mode: "current" | "silent" | "plain" = "current";
   answer: (response: ServerResponse) => void;
 
   constructor(folder: string, NodeID: string) {
@@ -45,7 +45,7 @@ class Daemon {
     });
     this.server.on("upgrade", (_, socket, head) => {
       socket.on("error", () => {});
-      if (this.mode === "older") socket.end("HTTP/1.1 200 OK\r\n\r\n");
+      if (this.mode === "plain") socket.end("HTTP/1.1 200 OK\r\n\r\n");
       if (this.mode !== "current") return;
       serveLink(socket, head, {
         clock: new FakeClock(),
@@ -175,7 +175,7 @@ describe("a client of several hosts", () => {
   });
 
   it("fails over between daemons whose links are not multiplexed", async () => {
-    [a.mode, b.mode] = ["older", "older"];
+    [a.mode, b.mode] = ["plain", "plain"];
     const client = ofCluster();
     assert.equal(await client.get("/x"), "a");
     a.die();

@@ -103,7 +103,7 @@ function standingJson(status: ServiceStanding): ServiceHealthJson {
     OnSchedule: status.isOnSchedule,
     Problem: status.problem,
     GivenUpTaskID: status.givenUpTaskId,
-    ...blockerField(status.blocker),
+    Blocker: blockerField(status.blocker).Blocker ?? null,
   };
 }
 
