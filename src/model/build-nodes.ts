@@ -1,7 +1,6 @@
 import { createHash } from "node:crypto";
 import { ClusterError } from "../base/errors.ts";
 import type { Node } from "../gen/skep/Node.ts";
-import { hasFeature } from "./features/features.ts";
 import { hostnameOf } from "./volumes/copies.ts";
 
 /** With the value "true", managers send the builds of `skep build` and `skep deploy` to this node. */
@@ -50,8 +49,7 @@ export function chooseBuildNode(
   );
 }
 
-function blockerOf({ status, spec, description }: Node): string | undefined {
+function blockerOf({ status, spec }: Node): string | undefined {
   if (status?.state !== "READY_NODE") return "is not ready";
-  if (spec?.availability === "DRAIN") return "is drained";
-  return hasFeature(description, "build-nodes") ? undefined : "needs a newer version of Skep";
+  return spec?.availability === "DRAIN" ? "is drained" : undefined;
 }

@@ -3,8 +3,6 @@ import { fewNames } from "../base/lists.ts";
 import type { Node } from "../gen/skep/Node.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import type { VolumeInfo } from "../gen/skep/VolumeInfo.ts";
-import { isManager } from "./features/availability.ts";
-import { hasFeature } from "./features/features.ts";
 import { privilegeFault } from "./privileges/check-privileges.ts";
 import { type Requirement, unmetRequirements } from "./privileges/requirements.ts";
 import { securityNamesOf, withOnlySecurityOption } from "./privileges/security-names.ts";
@@ -82,8 +80,6 @@ function reasonToWithhold(key: PrivilegeKey, deployment: Deployment): string | u
   const container = spec.task?.container;
   const fault = privilegeFault(container, key);
   if (fault !== undefined) return fault;
-  const oldManagers = nodes.filter((node) => isManager(node) && isOutdated(node));
-  if (oldManagers.length > 0) return `Skep is too old on ${namesOf(oldManagers)}`;
   // An existing global service must keep running on all of its nodes.
   const needsEveryNode = isGlobal(spec) && Boolean(present);
   const blocker = blockerOf(
@@ -140,7 +136,6 @@ function blockerOf(
   const needsSchedulableNode = !needsEveryNode && candidates.some(isSchedulable);
   const requested = privilegesOf(spec.task?.container);
   const reasonOn = (node: Node, description: NonNullable<Node["description"]>) => {
-    if (isOutdated(node)) return "Skep is too old";
     const unmet = unmetRequirements(requested, description).find(isRelevant);
     if (unmet) return unmet.describeUnmet(requested);
     return needsSchedulableNode && !isSchedulable(node) ? "no task can start" : undefined;
@@ -163,10 +158,6 @@ function blockerOf(
 function isSchedulable(node: Node): boolean {
   const isActive = (node.spec?.availability ?? "ACTIVE") === "ACTIVE";
   return isActive && node.description !== null && !isDown(node);
-}
-
-function isOutdated({ description }: Node): boolean {
-  return description !== null && !hasFeature(description, "privileges");
 }
 
 function isGlobal({ global, globalJob }: ServiceSpec): boolean {

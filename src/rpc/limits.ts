@@ -66,10 +66,7 @@ const workerBytesMax: ReadonlyMap<string, number> = new Map([
   ["Dispatcher.Session", mebibyte], // the node's description
   ["Dispatcher.UpdateNodeDescription", mebibyte],
   ["Dispatcher.Report", reportBytesMax("adoption")], // the largest kind of report
-  ["Dispatcher.ReportProbes", reportBytesMax("probes")],
-  ["Dispatcher.ReportAdoption", reportBytesMax("adoption")],
-  ["Dispatcher.UpdateTaskStatus", 16 * mebibyte], // up to 1,000 statuses
-  ["Dispatcher.StreamTaskStatus", 16 * mebibyte],
+  ["Dispatcher.StreamTaskStatus", 16 * mebibyte], // up to 1,000 statuses
   ["ImageCatalog.FindNeededImages", mebibyte], // up to 500 images
   ["LogBroker.PublishLogs", 16 * mebibyte], // up to 100 lines in each message
 ]);

@@ -11,7 +11,6 @@ const omitted = { origin: null, networks: [], files: [] };
 /** Pure: an update of a release with only the steps that differ from the stored ones. Other changes stay as they are. */
 export function asPatch(change: StoreChange, view: StoreView): StoreChange {
   if (change.table !== "release" || change.kind !== "update") return change;
-  if (!view.cluster()?.features.includes("release-patches")) return change;
   const { warnings, ...release } = change.object;
   const stored = view.get("release", release.id);
   // Stored objects are frozen, so a part that is the same object is unchanged.

@@ -8,15 +8,13 @@ import type { Acme } from "../../gen/skep/Acme.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { NodeTlsInfo } from "../../gen/skep/NodeTlsInfo.ts";
 import type { UpdateClusterRequest } from "../../gen/skep/UpdateClusterRequest.ts";
-import { requireFeatureOnNodes } from "../../model/features/availability.ts";
-import { encryptsAll, sendersOf } from "../../model/networks/network-settings.ts";
+import { encryptsAll } from "../../model/networks/network-settings.ts";
 import { withPreservedSettings } from "../../model/preserved-settings.ts";
 import { validateClusterSpec } from "../../model/validate/cluster.ts";
 import { updateRoot } from "../ca/ca-update.ts";
 import { checkVersion, required } from "../common/resolve.ts";
 import { applySwarmEncryption } from "../encryption/switch-encryption.ts";
 import { preflightTunnel } from "../encryption/tunnel-preflight.ts";
-import { admitCluster } from "../features/admit.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 
 const noBytes = Buffer.alloc(0);
@@ -47,11 +45,6 @@ export function clusterMethods(deps: ControlDeps) {
         }
         checkVersion(cluster, request.version);
         const spec = withPreservedSettings(requested, cluster.spec);
-        admitCluster(tx, { ...cluster, spec }, cluster);
-        const startsRestrictingVxlanSenders =
-          sendersOf(spec) !== "any" && sendersOf(cluster.spec) === "any";
-        if (startsRestrictingVxlanSenders)
-          requireFeatureOnNodes(tx.all("node"), "private-traffic", "the swarm's settings");
         // If encryption was merely carried over from the stored spec, the tunnel preflight above has not run.
         const isEncryptionCarriedOver = !encryptsAll(requested) && encryptsAll(spec);
         if (!isEncryptionCarriedOver) applySwarmEncryption(tx, spec);

@@ -20,7 +20,6 @@ import { requireLeaderComponent } from "../common/not-leader.ts";
 import { isPendingDelete, nameConflict, required, resolve } from "../common/resolve.ts";
 import { networkSubject, setNetworkEncryption } from "../encryption/switch-encryption.ts";
 import { preflightTunnel } from "../encryption/tunnel-preflight.ts";
-import { admitNetwork } from "../features/admit.ts";
 import { checkNetwork } from "../network-check/check-network.ts";
 import { servicesThatNeed, specToReturnTo } from "../orchestrator/needed-objects.ts";
 import { checkSubnetsFree } from "./check-subnets.ts";
@@ -96,7 +95,6 @@ export function writeNewNetwork(tx: Transaction, id: string, requested: NetworkS
   const name = specName(spec);
   if (tx.byName("network", name) !== undefined) throw nameConflict("network", name);
   if (spec.ingress) checkNoIngress(tx);
-  admitNetwork(tx, spec);
   checkSubnetsFree(tx, { id, spec });
   tx.create("network", { id, spec });
 }

@@ -4,7 +4,6 @@ import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { NodeSpec } from "../../gen/skep/NodeSpec.ts";
 import { clusterSettingsOf } from "../../model/defaults.ts";
-import { requireFeature } from "../../model/features/availability.ts";
 import { timestampMs, toTimestamp } from "../../model/time.ts";
 import { checkLabels } from "../../model/validate/annotations.ts";
 import { copiesOf, hostnameOf } from "../../model/volumes/copies.ts";
@@ -40,7 +39,7 @@ export function nodeMethods({ store, readBarrier, clock }: ControlDeps) {
           checkPromotion(tx.cluster(), node);
         }
         // The store replaces a null `specVersion` with the version of this write.
-        tx.update("node", { ...node, spec: withDrainLabel(tx, node, spec), specVersion: null });
+        tx.update("node", { ...node, spec: withDrainLabel(node, spec), specVersion: null });
         return node.id;
       });
       return { node: store.view().get("node", id) ?? null };
@@ -63,15 +62,12 @@ export function nodeMethods({ store, readBarrier, clock }: ControlDeps) {
  * Validates the label that lets a drain stop tasks that cannot move, and removes it when the drain ends, so that a
  * later drain does not unexpectedly stop a database. Throws a ClusterError if the label is set in any other way.
  */
-function withDrainLabel(view: StoreView, node: Node, spec: NodeSpec): NodeSpec {
+function withDrainLabel(node: Node, spec: NodeSpec): NodeSpec {
   const value = drainIn(spec.annotations?.labels);
   const { [drainLabel.key]: _, ...otherLabels } = spec.annotations?.labels ?? {};
   if (value === undefined || spec.annotations === null) return spec;
   const subject = `node ${hostnameOf(node)}`;
-  if (spec.availability === "DRAIN" && value === drainLabel.value) {
-    requireFeature(view, "stopping-drains", subject);
-    return spec;
-  }
+  if (spec.availability === "DRAIN" && value === drainLabel.value) return spec;
   const isLeftOverFromDrain = value === drainIn(node.spec?.annotations?.labels);
   if (isLeftOverFromDrain) {
     return { ...spec, annotations: { ...spec.annotations, labels: otherLabels } };

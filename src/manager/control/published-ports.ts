@@ -5,7 +5,6 @@ import { type ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
-import { hasFeature } from "../../model/features/features.ts";
 import { usesHostNetwork } from "../../model/networks/host-network.ts";
 import { hasAddressFor, isBound, portUseOf } from "../../model/networks/service-ports.ts";
 import { nameOf } from "../../model/object-name.ts";
@@ -28,25 +27,15 @@ export function checkPublishedPorts(view: StoreView, spec: ServiceSpec, ownId: s
   }
 }
 
-/** Warns about ports bound to a specific host IP that no node has, or that outdated nodes cannot serve. */
+/** Warns about ports bound to a specific host IP that no node has. */
 export function boundPortWarnings(view: StoreView, spec: ServiceSpec | null): string[] {
   const bound = spec?.endpoint?.ports.filter(isBound) ?? [];
   if (bound.length === 0) return [];
   const nodes = [...view.all("node")];
   const unserved = bound.find(({ hostIp }) => !nodes.some((node) => hasAddressFor(node, hostIp)));
-  const outdatedHosts = nodes.flatMap(({ description }) =>
-    description === null || hasFeature(description, "port-addresses") ? [] : description.hostname,
-  );
-  const warnings: string[] = [];
-  if (unserved !== undefined) {
-    const name = portName(portUseOf(unserved));
-    warnings.push(`no node has reported the address of port ${name}: it is served once one has it`);
-  }
-  if (outdatedHosts.length > 0) {
-    const names = outdatedHosts.sort().join(", ");
-    warnings.push(`ports with an address stay closed on ${names} until you upgrade Skep there`);
-  }
-  return warnings;
+  if (unserved === undefined) return [];
+  const name = portName(portUseOf(unserved));
+  return [`no node has reported the address of port ${name}: it is served once one has it`];
 }
 
 /** Warns if a host-mode port is bound to a host IP, which has no effect for tasks on the host network. */

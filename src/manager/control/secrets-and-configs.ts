@@ -6,7 +6,6 @@ import type { ListFilters } from "../../gen/skep/ListFilters.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
 import type { UpdateConfigRequest } from "../../gen/skep/UpdateConfigRequest.ts";
 import type { UpdateSecretRequest } from "../../gen/skep/UpdateSecretRequest.ts";
-import { isFeatureAvailable } from "../../model/features/availability.ts";
 import { nameOf, specName } from "../../model/object-name.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { validateConfigSpec } from "../../model/validate/config.ts";
@@ -84,9 +83,8 @@ export function removeFile(
     table,
     versions.map(({ id }) => id),
   );
-  const canSupersede = !object.superseded && isFeatureAvailable(tx, "file-versions");
   // A `note` explains an indirect use. Without one, the service's current spec references the file.
-  const blockingUsers = canSupersede ? users.filter(({ note }) => note === "") : users;
+  const blockingUsers = object.superseded ? users : users.filter(({ note }) => note === "");
   checkUnused(table, name, blockingUsers);
   if (!object.superseded)
     for (const admission of admissions) admission.checkFileRemoval?.(tx, table, name, nowMs);

@@ -1,15 +1,11 @@
 import { failedPrecondition } from "../../base/errors.ts";
 import type { Service } from "../../gen/skep/Service.ts";
-import { requireFeature } from "../../model/features/availability.ts";
 import { isReleaseInProgress, releasesOf, stackOfSpec } from "../../model/releases.ts";
 import { withStopped } from "../../model/stopped-service.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import { resolve } from "../common/resolve.ts";
-import { recordFeature } from "../features/record-features.ts";
 import { guardedUpdate } from "./guarded-update.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
-
-const feature = "stopped-services";
 
 /** The control method of `stack stop` and `stack start`. */
 export function stopServiceMethods(deps: ControlDeps) {
@@ -33,7 +29,4 @@ function admitStopOrStart(tx: Transaction, { spec }: Service): void {
     const message = `release ${newest.number} of stack ${newest.stack} is being deployed; try again when it has ended, or undo it with \`skep rollback ${newest.stack}\``;
     throw failedPrecondition(message);
   }
-  requireFeature(tx, feature, `service ${spec?.annotations?.name}`);
-  // Record the feature as in use, because a leader running an older version would restart the tasks.
-  recordFeature(tx, feature);
 }

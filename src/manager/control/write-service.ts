@@ -12,7 +12,6 @@ import { differsOnlyInReplicas } from "../../model/specs/same-specs.ts";
 import { toTimestamp } from "../../model/time.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { type FileReference, filesOf, fileTables } from "../common/file-references.ts";
-import { requireServiceFeatures } from "../features/admit.ts";
 import { firstHistory } from "../orchestrator/revisions/next-history.ts";
 import {
   withRestoredSpec,
@@ -138,10 +137,7 @@ function checkSpec(
   before: PriorServiceState,
   { admissions }: WriteContext,
 ): void {
-  if (!before.isRollback) {
-    checkFileNames(view, spec, before.stored?.spec);
-    requireServiceFeatures(view, spec, before.stored?.spec);
-  }
+  if (!before.isRollback) checkFileNames(view, spec, before.stored?.spec);
   checkPublishedPorts(view, spec, id);
   for (const admission of admissions) admission.check?.(view, id, spec, before);
 }

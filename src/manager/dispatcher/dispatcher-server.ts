@@ -1,11 +1,9 @@
 import { defined } from "../../base/defined.ts";
 import { splitHostPort } from "../../base/ip.ts";
 import type { DispatcherHandlers } from "../../gen/skep/Dispatcher.ts";
-import type { NodeReport } from "../../gen/skep/NodeReport.ts";
 import type { SessionMessageInput } from "../../gen/skep/SessionMessage.ts";
 import { durationMs, toDuration } from "../../model/time.ts";
 import type { ServiceHandlers } from "../../rpc/api.ts";
-import type { CallContext } from "../../rpc/call.ts";
 import { checkReportSize } from "../../rpc/node-commands.ts";
 import type { RoleRule } from "../../rpc/roles.ts";
 import { nodeIdOf } from "../common/caller.ts";
@@ -14,7 +12,6 @@ import { checkDescription } from "./check-description.ts";
 import type { Dispatcher } from "./dispatcher.ts";
 import { fitsPeriod } from "./heartbeats.ts";
 import type { LeaderUpdates } from "./leader-updates.ts";
-import { olderReportHandlers } from "./older-versions/commands.ts";
 
 export interface DispatcherServerDeps {
   /** Resolves when a quorum has confirmed the leader. */
@@ -32,19 +29,12 @@ export const dispatcherRoles = {
   Session: "worker",
   Heartbeat: "worker",
   StreamHeartbeats: "worker",
-  UpdateTaskStatus: "worker",
   StreamTaskStatus: "worker",
   UpdateNodeDescription: "worker",
   Assignments: "worker",
   AckAssignments: "worker",
   AttachNetwork: "worker",
   Report: "worker",
-  ReportProbes: "worker",
-  ReportDisk: "worker",
-  ReportHost: "worker",
-  ReportAdoption: "worker",
-  ReportRouteTop: "worker",
-  ReportTraffic: "worker",
   WatchLeader: "worker",
 } as const satisfies Readonly<Record<string, RoleRule>>;
 
@@ -62,11 +52,6 @@ export function dispatcherHandlers(
     const dispatcher = deps.active();
     if (dispatcher === undefined) throw notLeader(deps.leaderAddress());
     return dispatcher;
-  };
-  const report = async (request: NodeReport, context: CallContext) => {
-    checkReportSize(request);
-    active().report(nodeIdOf(context), request);
-    return {};
   };
   return {
     async session({ description, sessionId, isRelayed }, context, stream) {
@@ -106,10 +91,6 @@ export function dispatcherHandlers(
       }
       return {};
     },
-    async updateTaskStatus({ sessionId, updates }, context) {
-      await active().updateTaskStatus(nodeIdOf(context), sessionId, updates);
-      return {};
-    },
     async streamTaskStatus(requests, context, stream) {
       for await (const { sessionId, updates } of requests) {
         // An empty request is a quorum check: the node wants to know whether this manager is able to replace a task.
@@ -135,8 +116,11 @@ export function dispatcherHandlers(
       const notify = (address: string) => void stream.write({ address }).catch(() => {});
       await leaderUpdates.watch(nodeIdOf(context), notify, context.signal);
     },
-    report,
-    ...olderReportHandlers(report),
+    async report(request, context) {
+      checkReportSize(request);
+      active().report(nodeIdOf(context), request);
+      return {};
+    },
     async attachNetwork({ sessionId, ...request }, context) {
       return await active().attachNetwork(nodeIdOf(context), sessionId, request);
     },

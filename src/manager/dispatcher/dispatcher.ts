@@ -36,7 +36,6 @@ import {
   leaveMessage,
   withRestartTime,
 } from "./node-states.ts";
-import { commandFields } from "./older-versions/commands.ts";
 import { withRecordedPaths } from "./path-reports.ts";
 import type { AttachmentRequest } from "./plan-attachment.ts";
 import { ProbeCommands } from "./probe-commands.ts";
@@ -312,12 +311,11 @@ export class Dispatcher {
   #sessionMessage({ id, nodeId }: Session): SessionMessageInput {
     const view = this.#deps.store.view();
     return Object.assign(
-      { sessionId: id },
+      { sessionId: id, orders: this.nodes.commandsFor(nodeId) },
       baseSessionMessage(view, nodeId, this.#deps.peers()),
       this.#missingHosts.probeRequestFor(nodeId),
       this.#missingHosts.absentNodesField(),
       this.cloneDetector.sessionFieldsFor(nodeId),
-      commandFields(view.get("node", nodeId), this.nodes.commandsFor(nodeId)),
       ...this.#parts.map((part) => part.messageFor?.(nodeId)),
     );
   }

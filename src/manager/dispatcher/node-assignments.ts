@@ -1,8 +1,6 @@
 import type { Assignment } from "../../gen/skep/Assignment.ts";
 import type { AssignmentChange } from "../../gen/skep/AssignmentChange.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import { hasFeature } from "../../model/features/features.ts";
-import { featuresOfNetwork } from "../../model/features/uses.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import type { AssignmentIndex, AssignmentPart, Scope } from "./assignment-index.ts";
 import {
@@ -182,9 +180,6 @@ export class NodeAssignments {
     if (network === undefined || !isAllocated(network)) return undefined;
     const vxlanPort = view.cluster()?.networkDefaults?.vxlanPort ?? 0;
     const node = view.get("node", this.nodeId);
-    // An older node that joins later must not get an ingress network that it cannot set up.
-    const lacks = (name: string) => !hasFeature(node?.description ?? null, name);
-    if (network.spec?.ingress && featuresOfNetwork(network.spec).some(lacks)) return undefined;
     const item = index.tunnels.network(networkItem(network, node, vxlanPort), this.nodeId, view);
     // Tunnel keys are created shortly after encryption is enabled. Until then, keep the last sent assignment, so that
     // the node does not tear down the network.

@@ -3,8 +3,6 @@ import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { AttachNetworkRequest } from "../../gen/skep/AttachNetworkRequest.ts";
 import type { Network } from "../../gen/skep/Network.ts";
 import type { TaskInput } from "../../gen/skep/Task.ts";
-import { requireFeatureOnNodes } from "../../model/features/availability.ts";
-import { featuresOfNetwork } from "../../model/features/uses.ts";
 import { isAttachment } from "../../model/networks/attachment.ts";
 import { isOverlay } from "../../model/networks/network-drivers.ts";
 import { isTerminal } from "../../model/task-state.ts";
@@ -47,10 +45,6 @@ export function planAttachment(
     throw invalidArgument(
       `network ${request.network} is for services only: give standalone containers a ${network.spec.driver?.name} network without --scope swarm`,
     );
-  }
-  const node = view.get("node", nodeId);
-  for (const feature of featuresOfNetwork(network.spec)) {
-    requireFeatureOnNodes(node ? [node] : [], feature, `network ${request.network}`);
   }
   const { containerId, containerName, aliases, address, address6 = "" } = request;
   checkNames(request);

@@ -3,13 +3,8 @@ import type { ClusterSpec } from "../../gen/skep/ClusterSpec.ts";
 import type { Network } from "../../gen/skep/Network.ts";
 import type { NetworkSpec } from "../../gen/skep/NetworkSpec.ts";
 import type { Node } from "../../gen/skep/Node.ts";
-import { requireFeature, requireFeatureOnNodes } from "../../model/features/availability.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
-import {
-  isEncrypted,
-  withEncryption,
-  withSwarmEncryption,
-} from "../../model/networks/encrypted-network.ts";
+import { withEncryption, withSwarmEncryption } from "../../model/networks/encrypted-network.ts";
 import { isOverlay } from "../../model/networks/network-drivers.ts";
 import { encryptsAll } from "../../model/networks/network-settings.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
@@ -27,15 +22,15 @@ export function setNetworkEncryption(tx: Transaction, network: Network, isOn: bo
   }
   // As with Docker's `--opt encrypted`, the driver option needs no value; undefined removes it.
   const optionValue = isOn ? "" : undefined;
-  writeNetworkSpec(tx, network, withEncryption(spec, optionValue), networkSubject(network));
+  writeNetworkSpec(tx, network, withEncryption(spec, optionValue));
 }
 
-/** Applies the swarm-wide encryption setting to all networks. Throws FAILED_PRECONDITION. */
+/** Applies the swarm-wide encryption setting to all networks. */
 export function applySwarmEncryption(tx: Transaction, settings: ClusterSpec | null): void {
   for (const network of [...tx.all("network")]) {
     if (network.spec === null) continue;
     const spec = withSwarmEncryption(network.spec, encryptsAll(settings));
-    writeNetworkSpec(tx, network, spec, "the swarm's settings");
+    writeNetworkSpec(tx, network, spec);
   }
 }
 
@@ -57,17 +52,6 @@ export function networkSubject({ id, spec }: Network): string {
   return `network ${spec?.annotations?.name ?? id}`;
 }
 
-function writeNetworkSpec(
-  tx: Transaction,
-  network: Network,
-  spec: NetworkSpec,
-  subject: string,
-): void {
-  if (spec === network.spec) return;
-  if (isEncrypted({ spec }) !== isEncrypted(network)) {
-    requireFeature(tx, "private-traffic", subject);
-    // Earlier versions would leave running containers with an MTU that no longer fits.
-    requireFeatureOnNodes(nodesOn(tx, [network]), "private-traffic", subject);
-  }
-  tx.update("network", { ...network, spec });
+function writeNetworkSpec(tx: Transaction, network: Network, spec: NetworkSpec): void {
+  if (spec !== network.spec) tx.update("network", { ...network, spec });
 }

@@ -3,7 +3,6 @@ import { formatHostPort } from "../../base/ip.ts";
 import type { Network } from "../../gen/skep/Network.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { TunnelTrialResult } from "../../gen/skep/TunnelTrialResult.ts";
-import { requireFeatureOnNodes } from "../../model/features/availability.ts";
 import { isEncrypted } from "../../model/networks/encrypted-network.ts";
 import { isOverlay } from "../../model/networks/network-drivers.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
@@ -40,7 +39,6 @@ export async function preflightTunnel(
     (network) => isOverlay(network) && !isEncrypted(network),
   );
   const all = unencrypted.length === 0 ? [] : nodesOn(store.view(), unencrypted);
-  requireFeatureOnNodes(all, "private-traffic", subject);
   const nodes = all.filter(({ status, description }) => description && status?.state !== "DOWN");
   if (nodes.length === 0) return;
   const results = await requireLeaderComponent(probeCommands?.()).preflightTunnel(

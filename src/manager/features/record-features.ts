@@ -1,4 +1,4 @@
-import { isFeatureAvailable, isManager } from "../../model/features/availability.ts";
+import { isFeatureAvailable } from "../../model/features/availability.ts";
 import { type Feature, featureNames, hasFeature } from "../../model/features/features.ts";
 import {
   featuresOfCluster,
@@ -8,6 +8,7 @@ import {
   featuresOfTable,
   featuresOfVolume,
 } from "../../model/features/uses.ts";
+import { isManager } from "../../model/node-role.ts";
 import { type StoreEvent, tableNames } from "../../store/objects.ts";
 import type { Reconciler } from "../../store/reconcile-loop.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";

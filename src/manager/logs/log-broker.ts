@@ -12,7 +12,6 @@ import { timestampMs } from "../../model/time.ts";
 import type { Store } from "../../store/store.ts";
 import { isSelected, selectedNodes } from "./log-selection.ts";
 import { incompleteText, notAvailable } from "./missing-logs.ts";
-import { cannotSearch, upgradeReason } from "./older-versions/searches.ts";
 
 /** How long to wait for a node that sends nothing, unless the reader uses `--follow`. */
 const silenceMaxMs = 10_000;
@@ -216,10 +215,6 @@ export class LogBroker {
     if (subscription.asked.has(nodeId) && !subscription.isFollowing) return;
     const queue = this.#listeners.get(nodeId);
     const { id, request } = subscription;
-    const reason = queue && this.#lacksSearch(nodeId) ? upgradeReason(request.options) : undefined;
-    if (reason) this.#markMissing(subscription, nodeId, reason);
-    // An older node would ignore the pattern and send every line.
-    if (reason && request.options?.pattern) return;
     if (queue?.push({ id, selector: request.selector, options: request.options }) === true) {
       subscription.asked.add(nodeId);
       subscription.publishing.set(nodeId, undefined);
@@ -227,10 +222,6 @@ export class LogBroker {
     } else {
       this.#markMissing(subscription, nodeId, notAvailable);
     }
-  }
-
-  #lacksSearch(nodeId: string): boolean {
-    return cannotSearch(this.#deps.store.view().get("node", nodeId));
   }
 
   #markMissing(subscription: Subscription, nodeId: string, reason: string): void {
@@ -275,10 +266,8 @@ export class LogBroker {
     if (subscription.isFollowing || subscription.delivering > 0) return;
     if (!this.#subscriptions.has(subscription.id)) return;
     subscription.idleTimer = this.#deps.clock.setTimer(silenceMaxMs, () => {
-      for (const nodeId of subscription.publishing.keys()) {
-        const ignoresUntil = subscription.request.options?.follow && this.#lacksSearch(nodeId);
-        if (!ignoresUntil) this.#markMissing(subscription, nodeId, notAvailable);
-      }
+      for (const nodeId of subscription.publishing.keys())
+        this.#markMissing(subscription, nodeId, notAvailable);
       subscription.finish();
     });
   }

@@ -3,7 +3,7 @@ import type { Clock, Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { RaftMember } from "../../gen/skep/RaftMember.ts";
-import { isManager } from "../../model/features/availability.ts";
+import { isManager } from "../../model/node-role.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import { changeNode } from "../common/change-node.ts";

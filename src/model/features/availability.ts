@@ -2,6 +2,7 @@ import { because } from "../../api/syntax/reasons/kinds.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { Node } from "../../gen/skep/Node.ts";
+import { isManager } from "../node-role.ts";
 import { type Feature, features, hasFeature } from "./features.ts";
 
 /** The part of the store that decides which features are available. */
@@ -46,11 +47,6 @@ export function requireFeatureOnNodes(
     `${subject}: ${who} a version of Skep without ${title}: upgrade ${them} to ${since} or later first`,
     feature === "releases" ? because("no-releases") : {},
   );
-}
-
-/** Whether the node is a manager or is becoming one. */
-export function isManager(node: Node): boolean {
-  return node.role === "MANAGER" || node.spec?.desiredRole === "MANAGER";
 }
 
 function managersWithout(view: FeatureView, feature: Feature): Node[] {

@@ -30,8 +30,6 @@ import { encryptsAll } from "../networks/network-settings.ts";
 import { hasBoundPorts } from "../networks/service-ports.ts";
 import { usedPrivilegeKeys } from "../privileges/task-privileges.ts";
 import { usesProjectFiles } from "../project-files.ts";
-import { hasNewerOptions, limitOptionsOf } from "../routes/older-versions/masks.ts";
-import { hasNewerSettings } from "../routes/proxy-nodes.ts";
 import { routesOf } from "../routes/service-routes.ts";
 import { hasOptions, optionOf } from "../task-options.ts";
 
@@ -220,18 +218,15 @@ const rows = {
   "route-options": {
     title: "logins, redirects, maintenance and other options of routes",
     since: "0.4.0",
-    task: (_, labels) => routesOf(labels).some(hasNewerOptions),
     cluster: ({ maintenance }) => Boolean(maintenance),
   },
   "route-limits": {
     title: "the options deny, rate and compress of routes",
     since: "0.5.0",
-    task: (_, labels) => limitOptionsOf(routesOf(labels)).length > 0,
   },
   "proxy-settings": {
     title: "--route-trusted-proxies and --route-max-header-size",
     since: "0.4.0",
-    cluster: ({ spec }) => hasNewerSettings(spec),
   },
   "route-latency": {
     title: "slow= of routes",

@@ -11,7 +11,7 @@ import { timestampMs } from "../time.ts";
 import { inventoryOf } from "../volumes/copies.ts";
 import { isSingleReplica } from "../volumes/sharing.ts";
 import type { VolumeView } from "../volumes/volume-view.ts";
-import { isInService, supportsManagedVolumes } from "./managed-volumes.ts";
+import { isInService } from "./managed-volumes.ts";
 
 /** The hostname of a task whose spec chooses none. */
 export function defaultHostnameOf({ id, hostname }: Task): string {
@@ -35,7 +35,7 @@ export function writesPersistentData({ spec }: Service, task: Task): boolean {
 export function inheritedHostname(view: VolumeView, task: Task): string | undefined {
   if (composeSlotOf(task) === undefined) return undefined;
   const service = view.get("service", task.serviceId);
-  if (!service || !supportsManagedVolumes(view.get("node", task.nodeId))) return undefined;
+  if (!service || !view.get("node", task.nodeId)?.description) return undefined;
   const keepsHostname =
     writesPersistentData(service, task) || (isReplicated(service) && isSingleReplica(service));
   if (!keepsHostname) return undefined;

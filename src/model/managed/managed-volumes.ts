@@ -11,7 +11,6 @@ import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { databaseOf } from "../database.ts";
-import { hasFeature } from "../features/features.ts";
 import { imageKey } from "../images/image-key.ts";
 import {
   type ComposeSlot,
@@ -137,8 +136,7 @@ function expectedDatabaseData(view: VolumeView, service: DataOwner): FoundManage
     )
     .flatMap((task) => {
       const composeSlot = composeSlotOf(task);
-      if (composeSlot === undefined || !supportsManagedVolumes(view.get("node", task.nodeId)))
-        return [];
+      if (composeSlot === undefined || !view.get("node", task.nodeId)?.description) return [];
       const imageVolumes = imageVolumesOf(view.all("node"), task.spec) ?? [];
       return managedFoldersOf(task.spec, imageVolumes).map((path) => {
         const name = managedVolumeNameOf(composeSlot, path);
@@ -175,10 +173,9 @@ export function managedVolumesOf(
     .map(targetOf);
   const paths = [...managedPathsOf(spec, [...(imagePaths ?? []), ...guessedPaths]), ...namedPaths];
   const volumesInSpec = namedVolumesOf({ ...task, kept: null });
-  const tasks = view.tasksOfSlot(service.id, slot);
   const defaults = { slot, isSource: false, isRetry: false };
   return slotVolumes.flatMap((data) => {
-    const { name, record, movedTo, heir = null } = data;
+    const { name, movedTo, heir = null } = data;
     const mountedPath = sharedMountOf(data)
       ? data.path
       : paths.find((path) => managedVolumeNameOf(composeSlot, path) === name);
@@ -188,8 +185,6 @@ export function managedVolumesOf(
       return { ...defaults, name: movedTo.name, path: mountedPath, labels: movedTo.labels, heir };
     }
     if (volumesInSpec.some((volume) => volume.name === name)) return [];
-    // A task on an older node may have newer data, which that node reports only after its upgrade.
-    if (!record?.home && tasks.some((other) => runsOnOlderNode(view, other))) return [];
     const destination = destinationMountOf(task, name);
     // A volume is superseded once the slot has served from the destination. Its data is stale, and is not copied again.
     if (destination && service.kept?.superseded.includes(name)) return [];
@@ -246,11 +241,6 @@ export function imageVolumesOf(
   return [...new Set(images.flatMap(({ volumes }) => volumes))];
 }
 
-/** Whether the node's version supports managed volumes and inherited hostnames. */
-export function supportsManagedVolumes(node: Node | undefined): boolean {
-  return hasFeature(node?.description ?? null, "kept-state");
-}
-
 /** Whether both the observed and the desired state are RUNNING. */
 export function isInService({ status, desiredState }: Task): boolean {
   return status?.state === "RUNNING" && desiredState === "RUNNING";
@@ -285,8 +275,4 @@ function isRetryOfFailedMount(view: VolumeView, stack: string, { source }: Mount
     releasesWithMount.length > 0 &&
     !releasesWithMount.some(hasSucceeded)
   );
-}
-
-function runsOnOlderNode(view: VolumeView, task: Task): boolean {
-  return isInService(task) && !supportsManagedVolumes(view.get("node", task.nodeId));
 }

@@ -7,7 +7,6 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
-import { hasFeature } from "../features/features.ts";
 import { hasComposeSemantics, targetOf } from "../mounts/managed-paths.ts";
 import { releasesOf, stackOfSpec } from "../releases.ts";
 import { isGlobal } from "../service-mode.ts";
@@ -103,11 +102,4 @@ function containerPathOf(spec: TaskSpec | null | undefined, storage: string): st
       return targetOf(mount) + storage.slice(mountSource.length);
   }
   return undefined;
-}
-
-/**
- * Whether all nodes can copy volumes for other services, and redirect an anonymous volume to its data's new location.
- */
-export function allNodesSupportSharedCopies(view: VolumeView): boolean {
-  return [...view.all("node")].every(({ description }) => hasFeature(description, "shared-copies"));
 }

@@ -49,12 +49,6 @@ export function proxySettingsOf(spec: ClusterSpec | null | undefined): ProxySett
   }
 }
 
-/** Whether the swarm has settings that a node without the feature "proxy-settings" ignores. */
-export function hasNewerSettings(spec: ClusterSpec | null | undefined): boolean {
-  const { trustedProxies, headerBytesMax } = proxySettingsOf(spec);
-  return trustedProxies.length > 0 || headerBytesMax > 0;
-}
-
 /**
  * Whether the node should run the proxy. Engine labels are ignored: a worker controls its own, and could use them to
  * obtain the sites' TLS keys.

@@ -1,12 +1,13 @@
+import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Release } from "../../gen/skep/Release.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
-import type { FeatureView } from "../features/availability.ts";
 
 /** The part of the store that decides where volumes are. */
-export interface VolumeView extends FeatureView {
+export interface VolumeView {
+  cluster(): Cluster | undefined;
   all(table: "node"): Iterable<Node>;
   all(table: "service"): Iterable<Service>;
   all(table: "release"): Iterable<Release>;

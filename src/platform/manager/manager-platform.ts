@@ -6,7 +6,6 @@ import { startAll } from "../../manager/common/loop.ts";
 import type { ControlApi } from "../../manager/control/control-api.ts";
 import type { ControlMethods } from "../../manager/control/methods.ts";
 import { clockAheadMs } from "../../model/agreed-time.ts";
-import { requireFeature } from "../../model/features/availability.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { RpcServer } from "../../rpc/server/rpc-server.ts";
 import { createControl } from "./control/all-methods.ts";
@@ -154,12 +153,6 @@ export class ManagerPlatform implements ManagerAdditions {
 
   /** Runs a command in a task on any node. */
   async exec(command: TaskCommand): Promise<RemoteProcess> {
-    if (command.oneOff) requireFeature(this.#deps.store.view(), "one-off-tasks", "the command");
-    if (command.forwardPort || command.volumeFiles)
-      requireFeature(this.#deps.store.view(), "relays", "the command");
-    // An older leader would ignore the choice, and read the valid copy.
-    if (command.volumeFiles?.chosenCopy)
-      requireFeature(this.#deps.store.view(), "stale-copies", "the command");
     return await execInTask(command, this.#deps.leaderAddress(), this.#deps.channels);
   }
 

@@ -2,7 +2,6 @@ import { isDeepStrictEqual } from "node:util";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
-import { isFeatureAvailable } from "../../model/features/availability.ts";
 import { managedPathsOn } from "../../model/managed/managed-volumes.ts";
 import { lacksManagedVolumes, writesCopiedVolume } from "../../model/managed/shared-copies.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
@@ -46,7 +45,7 @@ export function anchorOf(view: VolumeView, task: Task): Anchor {
     return { kind: "free", preferred: mayHaveData ? preferred : "" };
   }
   const tracked = trackedVolumesOf(view, service, task);
-  if (tracked.length === 0 || !isFeatureAvailable(view, "volumes")) {
+  if (tracked.length === 0) {
     return { kind: "free", preferred: preferred || unusedHomeOf(view, service, task) };
   }
   const volumes = volumesOfTask(view, task);

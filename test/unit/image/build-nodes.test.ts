@@ -49,11 +49,10 @@ describe("the node of a build", () => {
     const nodes = [
       builder("a", down),
       builder("b", { spec: { annotations, availability: "DRAIN" } }),
-      builder("c", { description: { hostname: "c", features: ["relays"] } }),
     ];
     assert.throws(
       () => chooseBuildNode(nodes, wish),
-      /a is not ready, b is drained, c needs a newer version of Skep.*--label-rm skep.builder/,
+      /a is not ready, b is drained.*--label-rm skep.builder/,
     );
   });
 });

@@ -70,10 +70,6 @@ table("a task with volumes", anchored, {
   "goes to their home": [[db], atHome],
   "is free without its service": [[db, { service: [] }], free()],
   "waits for their records": [[db, { volume: [] }], brief],
-  "does not with an older manager": [
-    [db, { volume: [], node: [aHost(1, { features: [] }, { role: "MANAGER" })] }],
-    free(),
-  ],
   "waits to be given its anonymous volume": [
     [stateful, { node: [aHolderOf([anonymous])], task: [nextOf([stateful])] }],
     brief,

@@ -73,13 +73,13 @@ describe("bound ports in a cluster", () => {
     );
   });
 
-  it("the user is warned of an address that no node has, and of old nodes", () => {
+  it("the user is warned of an address that no node has", () => {
     const { store, seed } = createMemoryStore();
-    seed("node", node, oldNode);
+    seed("node", node);
     const warnings = (hostIp: string) =>
       boundPortWarnings(store.view(), specWith(port(hostIp))).join();
-    assert.match(warnings("10.0.0.9"), /^no node has .* 10.0.0.9:80.* closed on old /);
-    assert.doesNotMatch(warnings("10.0.0.0/24"), /no node/);
+    assert.match(warnings("10.0.0.9"), /^no node has .* 10.0.0.9:80/);
+    assert.equal(warnings("10.0.0.0/24"), "");
     assert.equal(warnings(""), "");
   });
 

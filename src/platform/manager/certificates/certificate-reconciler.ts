@@ -2,7 +2,6 @@ import { isDeepStrictEqual } from "node:util";
 import type { Cluster } from "../../../gen/skep/Cluster.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { SiteCertificate } from "../../../gen/skep/SiteCertificate.ts";
-import { isFeatureAvailable } from "../../../model/features/availability.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
 import type { StoreEvent } from "../../../store/objects.ts";
 import type { Decision, Reconciler } from "../../../store/reconcile-loop.ts";
@@ -62,7 +61,7 @@ export class CertificateReconciler implements Reconciler {
     const [cluster, current] = [view.cluster(), view.get("certificate", host)];
     const service = this.#routedHosts(view).get(host);
     if (service === undefined) return current ? retire(current, nowMs) : { changes: [] };
-    if (!cluster || !isFeatureAvailable(view, "certificates")) return { changes: [] };
+    if (!cluster) return { changes: [] };
     this.#userCertificates ??= this.#secrets.all(view);
     const inputs = {
       host,
@@ -113,9 +112,8 @@ function retire(certificate: SiteCertificate, nowMs: number): Decision {
   return { changes: [(tx) => tx.update("certificate", retired)] };
 }
 
-// The cluster settings that affect certificates. Features count too, because upgrading the last old manager enables new
-// ones.
+// The cluster settings that affect certificates.
 function settingsOf(cluster: Cluster | undefined): unknown {
-  const { acme, siteCa, features } = cluster ?? {};
-  return [acme?.spec, siteCa?.certificate, features?.length];
+  const { acme, siteCa } = cluster ?? {};
+  return [acme?.spec, siteCa?.certificate];
 }

@@ -1,7 +1,6 @@
 import type { Clock } from "../../../base/clock.ts";
 import { errorMessage } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
-import { hasFeature } from "../../../model/features/features.ts";
 import { timestampMs } from "../../../model/time.ts";
 import { isDown } from "../../../model/volumes/copies.ts";
 import { batchActionsMax, type Store } from "../../../store/store.ts";
@@ -79,8 +78,7 @@ export class NodeClocks {
       else clocks.set(nodeId, Math.round(offsetMs + clock.monotonic()));
     }
     const voters = [...view.all("node")].filter(
-      (node) =>
-        clocks.has(node.id) || (!isDown(node) && hasFeature(node.description, "agreed-time")),
+      (node) => clocks.has(node.id) || (!isDown(node) && node.description !== null),
     ).length;
     return { clocks, voters, nodes: view.count("node"), clusterNowMs: clock.now() };
   }

@@ -2,9 +2,8 @@ import { failedPrecondition } from "../../../base/errors.ts";
 import { readCertificate, validityOf } from "../../../ca/x509/certificate.ts";
 import type { ClockReset } from "../../../gen/skep/ClockReset.ts";
 import type { ClockResetPlan } from "../../../gen/skep/ClockResetPlan.ts";
-import { recordFeature } from "../../../manager/features/record-features.ts";
 import { agreedNowMs, clockAheadMs, clockToleranceMs } from "../../../model/agreed-time.ts";
-import { isManager, requireFeature } from "../../../model/features/availability.ts";
+import { isManager } from "../../../model/node-role.ts";
 import { timestampMs } from "../../../model/time.ts";
 import { hostnameOf } from "../../../model/volumes/copies.ts";
 import { planClockReset } from "../../../store/clock-reset.ts";
@@ -33,7 +32,6 @@ export function planReset(
     return {
       plan: { fromMs: clusterMs, toMs: clusterMs, objects: 0, stacks: [], replacesSiteCa: false },
     };
-  requireFeature(view, "clock-reset", "the swarm's clock");
   const sinceAgreedMs = leaderMs - timestampMs(view.cluster()?.agreedTime?.at);
   const isConfirmed =
     sinceAgreedMs >= -clockToleranceMs &&
@@ -63,7 +61,6 @@ export function writeReset(
   { toMs, stacks, replacesSiteCa }: ClockResetPlan,
 ): void {
   if (replacesSiteCa) replaceSiteCa(tx, toMs);
-  recordFeature(tx, "clock-reset");
   const cluster = tx.cluster();
   if (cluster?.agreedTime)
     tx.update("cluster", { ...cluster, agreedTime: { ...cluster.agreedTime, clusterAheadMs: 0 } });

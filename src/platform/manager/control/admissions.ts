@@ -6,7 +6,6 @@ import { nameOf } from "../../../model/object-name.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
 import { checkNotServed } from "../certificates/secret-in-use.ts";
 import { checkUserCertificate } from "../certificates/user-certificates.ts";
-import { checkCreatedPolicies } from "../data/auto-restore/created-policies.ts";
 import { checkRollback, checkServiceEdit } from "../data/handover/check-edit.ts";
 import { endHolds, holdBack } from "../data/handover/hold-back.ts";
 import { takeOverAlone } from "../data/handover/take-over.ts";
@@ -67,9 +66,6 @@ const volumes: Admission = {
 };
 
 const restorePolicies: Admission = {
-  check(view, id, spec, { stored, isRollback }) {
-    if (!isRollback) checkCreatedPolicies(view, { id, spec }, stored);
-  },
   record: (tx, service, _before, nowMs) => ({ warnings: restoreWarnings(tx, service, nowMs) }),
 };
 

@@ -4,7 +4,6 @@ import type { AcmeResponse } from "../../../gen/skep/AcmeResponse.ts";
 import { required } from "../../../manager/common/resolve.ts";
 import { withoutAcmeKeys } from "../../../manager/control/clusters.ts";
 import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
-import { requireFeature } from "../../../model/features/availability.ts";
 import type { Store } from "../../../store/store.ts";
 import type { Transaction } from "../../../store/store-view.ts";
 import { createKey } from "../certificates/acme/account-key.ts";
@@ -25,10 +24,7 @@ export function certificateMethods({
     return { acme: acme ? withoutAcmeKeys(acme) : null };
   };
   const updateSiteCa = async (change: typeof ensureSiteCa) => {
-    const { certificate } = await store.update((tx) => {
-      requireFeature(tx, "certificates", "the CA for sites");
-      return change(tx, clock.now());
-    });
+    const { certificate } = await store.update((tx) => change(tx, clock.now()));
     return { certificate };
   };
   return {
@@ -52,7 +48,6 @@ export function certificateMethods({
           { ...request, spec: dns ? { ...others, dns } : others },
           newKey,
         );
-        requireFeature(tx, dns || acme.binding ? "dns-challenges" : "certificates", "ACME");
         tx.update("cluster", { ...cluster, acme });
         return !isDeepStrictEqual(acme.spec, { ...current?.spec });
       });

@@ -17,7 +17,6 @@ import { checkPublishedPorts } from "../../../manager/control/published-ports.ts
 import { withFreedName } from "../../../manager/control/removed-name.ts";
 import { checkFileNames } from "../../../manager/control/service-references.ts";
 import { trafficWarnings } from "../../../manager/control/write-service.ts";
-import { requireServiceFeatures } from "../../../manager/features/admit.ts";
 import type { DecisionContext } from "../../../manager/orchestrator/new-task.ts";
 import { nodesOf } from "../../../manager/orchestrator/node-list.ts";
 import { reconcileService } from "../../../manager/orchestrator/reconcile-service.ts";
@@ -37,7 +36,6 @@ import { messageCodec } from "../../../rpc/load-proto.ts";
 import { nodeInfoOf } from "../../../scheduler/node-info.ts";
 import { needsScheduling, schedule } from "../../../scheduler/schedule.ts";
 import type { StoreView, Transaction } from "../../../store/store-view.ts";
-import { checkCreatedPolicies } from "../data/auto-restore/created-policies.ts";
 import { checkServiceEdit } from "../data/handover/check-edit.ts";
 import { checkChangedDrivers } from "../data/volumes/changed-drivers.ts";
 import { pinForPreview, previewNotes, previewService } from "../data/volumes/preview.ts";
@@ -234,13 +232,11 @@ function validationErrorOf(
   const stored = view.get("service", serviceId)?.spec;
   try {
     validateServiceSpec(withPlaceholderFileIds(spec), templateBudget);
-    requireServiceFeatures(view, spec, stored);
     checkFileNames(view, spec, stored);
     checkPublishedPorts(view, spec, serviceId);
     const isDryRun = true;
     checkRouteClaims(view, spec, serviceId, isDryRun);
     checkChangedDrivers(view, { id: serviceId, spec }, stored ?? null);
-    checkCreatedPolicies(view, { id: serviceId, spec }, view.get("service", serviceId));
     checkServiceEdit(view, spec);
     return "";
   } catch (error) {

@@ -2,8 +2,6 @@ import { failedPrecondition } from "../../../base/errors.ts";
 import type { Webhook } from "../../../gen/skep/Webhook.ts";
 import { required, resolve } from "../../../manager/common/resolve.ts";
 import type { ControlMethods } from "../../../manager/control/methods.ts";
-import { requireFeature } from "../../../model/features/availability.ts";
-import { features } from "../../../model/features/features.ts";
 import { toTimestamp } from "../../../model/time.ts";
 import { saveHeartbeatError } from "../health/alerts/heartbeat.ts";
 import { callHeartbeat, postMessage } from "../health/alerts/post-message.ts";
@@ -79,11 +77,6 @@ export function problemMethods({
       return await store.update((tx) => {
         const { webhook: current, ...cluster } = required(tx.cluster() ?? null, "the cluster");
         const webhook = nextWebhook(current ?? undefined, request);
-        requireFeature(tx, "webhook", "the webhook");
-        for (const feature of ["heartbeat", "more-webhooks"] as const) {
-          const isUsed = features[feature].cluster?.({ ...cluster, webhook });
-          if (isUsed) requireFeature(tx, feature, "the webhook");
-        }
         const hasAnyUrl = webhook.url || webhook.heartbeatUrl;
         tx.update("cluster", hasAnyUrl ? { ...cluster, webhook } : cluster);
         return { webhook: withoutSecret(webhook) };

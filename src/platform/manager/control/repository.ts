@@ -2,7 +2,6 @@ import { ClusterError, failedPrecondition } from "../../../base/errors.ts";
 import type { RepositoryStatus } from "../../../gen/skep/RepositoryStatus.ts";
 import { required } from "../../../manager/common/resolve.ts";
 import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
-import { requireFeature } from "../../../model/features/availability.ts";
 import { toTimestamp } from "../../../model/time.ts";
 import { withoutBackoff, withoutLast } from "../data/backups/health/compare.ts";
 import {
@@ -33,7 +32,6 @@ export function repositoryMethods({
           writeBackups(tx, ({ missing: _missing, expiry: _expiry, ...rest }) => rest);
           return;
         }
-        requireFeature(tx, "backups", "the repository");
         if (secretIds.some((id) => tx.get("secret", id) === undefined)) {
           throw new ClusterError(
             "ABORTED",
@@ -56,7 +54,6 @@ export function repositoryMethods({
     async requestRepositoryCheck({ repairs, forgets }) {
       await store.update((tx) => {
         if (!tx.cluster()?.repository) throw noRepositoryError();
-        requireFeature(tx, "agreed-time", "the repository");
         const runningCheck = repositoryStatusOf(tx)?.checkOrder;
         if (!runningCheck) writeStatus(tx, { checkOrder: { repairs, forgets } });
         else if (runningCheck.repairs !== repairs || runningCheck.forgets !== forgets) {

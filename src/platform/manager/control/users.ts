@@ -4,7 +4,6 @@ import type { Users } from "../../../gen/skep/Users.ts";
 import { required } from "../../../manager/common/resolve.ts";
 import { guardedUpdate } from "../../../manager/control/guarded-update.ts";
 import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
-import { requireFeature } from "../../../model/features/availability.ts";
 import { withoutUser, withUser } from "./users/change-users.ts";
 
 /** Control methods for the users of the swarm. */
@@ -14,7 +13,6 @@ export function userMethods(deps: ControlDeps): Pick<ControlMethods, "changeUser
     await readBarrier();
     const changeId = newId(random);
     return await guardedUpdate(deps, request, (tx) => {
-      requireFeature(tx, "users", `user ${request.name}`);
       const cluster = required(tx.cluster() ?? null, "the cluster");
       const users = change({ users: [], removedNames: [], ...cluster.users, changeId });
       tx.update("cluster", { ...cluster, users });

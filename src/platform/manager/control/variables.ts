@@ -1,6 +1,5 @@
 import { failedPrecondition } from "../../../base/errors.ts";
 import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
-import { isFeatureAvailable } from "../../../model/features/availability.ts";
 import { hasSucceeded, isReleaseInProgress, releasesOf } from "../../../model/releases.ts";
 import { hiddenOf, listHidden } from "../stacks/variables/hidden.ts";
 import { checkRevision, revisionOf } from "../stacks/variables/revision.ts";
@@ -20,7 +19,7 @@ export function variableMethods({ store, readBarrier, clock }: ControlDeps): Var
       const { number = 0, origin } = releasesOf(view, stack).find(hasSucceeded) ?? {};
       return {
         variables: view.get("variables", stack)?.variables ?? [],
-        ...(isFeatureAvailable(view, "env-files") && { imports: storedImports(view, stack) }),
+        imports: storedImports(view, stack),
         revision: revisionOf(view, stack),
         release: number,
         inputs: origin?.inputs ?? null,

@@ -3,8 +3,6 @@ import type { RestoreVolumeRequest } from "../../../gen/skep/RestoreVolumeReques
 import { requireLeaderComponent } from "../../../manager/common/not-leader.ts";
 import { resolve } from "../../../manager/common/resolve.ts";
 import type { ControlMethods } from "../../../manager/control/methods.ts";
-import { requireFeature } from "../../../model/features/availability.ts";
-import type { Feature } from "../../../model/features/features.ts";
 import { servicesNeeding } from "../../../model/volumes/tracking.ts";
 import type { Transaction } from "../../../store/store-view.ts";
 import { pendingRestoreNote } from "../data/auto-restore/describe-outlook.ts";
@@ -40,16 +38,9 @@ export function volumeMethods(deps: PlatformControlDeps): VolumeMethods {
   const nextId = () => newId(random);
   const context = () => ({ nowMs: clock.now(), newId: nextId });
   // The read barrier keeps a no-op request, which never goes through Raft, from acting on stale state.
-  async function updateVolumes<T>(
-    feature: Feature,
-    ref: string,
-    apply: (tx: Transaction) => T,
-  ): Promise<T> {
+  async function updateVolumes<T>(apply: (tx: Transaction) => T): Promise<T> {
     await readBarrier();
-    return await store.update((tx) => {
-      requireFeature(tx, feature, `volume ${ref}`);
-      return apply(tx);
-    });
+    return await store.update(apply);
   }
   function restore(tx: Transaction, request: RestoreVolumeRequest) {
     return requestRestore(tx, request, optionalNode(tx, request.node), context());
@@ -74,25 +65,19 @@ export function volumeMethods(deps: PlatformControlDeps): VolumeMethods {
       return { paths: await requireLeaderComponent(deps.leader?.()?.paths).find(paths) };
     },
     moveVolume: ({ ref, node }) =>
-      updateVolumes("volumes", ref, (tx) =>
-        requestMove(tx, ref, resolve(tx, "node", node), context()),
-      ),
+      updateVolumes((tx) => requestMove(tx, ref, resolve(tx, "node", node), context())),
     useVolume: (request) =>
-      updateVolumes("volumes", request.ref, (tx) =>
-        requestUse(tx, request, resolve(tx, "node", request.node), context()),
-      ),
+      updateVolumes((tx) => requestUse(tx, request, resolve(tx, "node", request.node), context())),
     cloneCopy: (request) =>
-      updateVolumes("stale-copies", request.ref, (tx) =>
-        requestClone(tx, request, optionalNode(tx, request.node), context()),
-      ),
+      updateVolumes((tx) => requestClone(tx, request, optionalNode(tx, request.node), context())),
     removeVolume: ({ ref, copy }) =>
-      updateVolumes("volumes", ref, (tx) => {
+      updateVolumes((tx) => {
         const { volume, copies } = planRemoval(tx, ref, copy);
         putVolume(tx, volume);
         return { copies: [...copies], skipped: [] };
       }),
     pruneVolumes: ({ all, dryRun }) =>
-      updateVolumes("volumes", "prune", (tx) => {
+      updateVolumes((tx) => {
         const { removals, skipped } = planPrune(tx, all);
         if (!dryRun) for (const { volume } of removals) putVolume(tx, volume);
         return { copies: removals.flatMap(({ copies }) => copies), skipped };
@@ -102,16 +87,15 @@ export function volumeMethods(deps: PlatformControlDeps): VolumeMethods {
       return backupStatus(store.view(), ref);
     },
     backUpVolume: ({ ref }) =>
-      updateVolumes("backups", ref, (tx) => ({ backupId: requestBackup(tx, ref, nextId) })),
+      updateVolumes((tx) => ({ backupId: requestBackup(tx, ref, nextId) })),
     verifyVolume: (request) =>
-      updateVolumes("restores", request.ref, (tx) => ({
+      updateVolumes((tx) => ({
         id: requestVerify(tx, request, nextId()),
       })),
-    restoreVolume: (request) => updateVolumes("backups", request.ref, (tx) => restore(tx, request)),
+    restoreVolume: (request) => updateVolumes((tx) => restore(tx, request)),
     async getRestorePlan(request) {
       await readBarrier();
       const scratch = store.begin(); // Never committed.
-      requireFeature(scratch, "backups", `volume ${request.ref}`);
       const volumes = restore(scratch, request).volumeIds.flatMap(
         (id) => scratch.get("volume", id) ?? [],
       );

@@ -2,7 +2,6 @@ import { ClusterError, failedPrecondition } from "../../../base/errors.ts";
 import type { ExecCommand } from "../../../gen/skep/ExecCommand.ts";
 import type { VolumeFilesRequest } from "../../../gen/skep/VolumeFilesRequest.ts";
 import { resolve } from "../../../manager/common/resolve.ts";
-import { requireFeatureOnNodes } from "../../../model/features/availability.ts";
 import { checkCanExec, isWriteAction } from "../../../model/task-exec.ts";
 import { hostnameOf, inventoryOf, isDown } from "../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../store/store-view.ts";
@@ -19,17 +18,9 @@ export function resolveExecTarget(
     const volumeFiles = resolveCopy(view, command.volumeFiles);
     return { nodeId: volumeFiles.node, command: { ...command, volumeFiles } };
   }
-  if (command.build) {
-    const node = resolve(view, "node", command.build.nodeId);
-    requireFeatureOnNodes([node], "build-nodes", "the build");
-    return { nodeId: node.id, command };
-  }
+  if (command.build) return { nodeId: resolve(view, "node", command.build.nodeId).id, command };
   const task = resolve(view, "task", command.taskId);
   if (!command.oneOff) checkCanExec(task);
-  if (command.forwardPort)
-    requireFeatureOnNodes([resolve(view, "node", task.nodeId)], "relays", `task ${task.id}`);
-  if (command.debug)
-    requireFeatureOnNodes([resolve(view, "node", task.nodeId)], "debug", `task ${task.id}`);
   return { nodeId: task.nodeId, command };
 }
 
@@ -41,7 +32,6 @@ function resolveChosenCopy(view: StoreView, request: VolumeFilesRequest): Volume
   if (isWriteAction(action)) throw failedPrecondition(`${subject} can only be read`);
   if (isDown(node))
     throw failedPrecondition(`${subject} is on node ${hostnameOf(node)}, which is down`);
-  requireFeatureOnNodes([node], "stale-copies", subject);
   return { ...request, volume: copy.name, node: node.id, copyId: copy.id };
 }
 
@@ -66,7 +56,6 @@ function resolveVolumeCopy(view: StoreView, request: VolumeFilesRequest): Volume
   const isAccessible = state === "ready" || state === "blocked" || isReadDuringMove;
   if (!isAccessible) throw refusal(`is not ready, but ${state}: ${note}`);
   const node = resolve(view, "node", volume.nodeId);
-  requireFeatureOnNodes([node], "relays", subject);
   const copy = inventoryOf(node)?.copies.find(
     (candidate) =>
       candidate.name === name &&

@@ -6,7 +6,6 @@ import type { FloatingOrder } from "../../../gen/skep/FloatingOrder.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
 import type { SessionMessage } from "../../../gen/skep/SessionMessage.ts";
 import type { NodeContact } from "../../../manager/dispatcher/hosts/missing-hosts.ts";
-import { hasFeature } from "../../../model/features/features.ts";
 import { addressesMax } from "./admit-address.ts";
 import {
   floatingAddressesOf,
@@ -107,5 +106,5 @@ export class AddressLoop {
 function willAnswer({ description, status }: Node, contact: NodeContact): boolean {
   // "silent" means that the host responds to no other node.
   const isConnecting = status?.state === "UNKNOWN" && contact !== "silent";
-  return hasFeature(description, "floating-addresses") && (contact === "connected" || isConnecting);
+  return description !== null && (contact === "connected" || isConnecting);
 }

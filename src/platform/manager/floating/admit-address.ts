@@ -3,7 +3,6 @@ import { canonicalIp, isHostAddress, isLoopback } from "../../../base/ip.ts";
 import type { AddAddressRequest } from "../../../gen/skep/AddAddressRequest.ts";
 import type { FloatingAddress } from "../../../gen/skep/FloatingAddress.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
-import { requireFeature } from "../../../model/features/availability.ts";
 import { hostnameOf } from "../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { hookName } from "../exec/hook.ts";
@@ -30,7 +29,6 @@ export function parseAddress(text: string): string {
  */
 export function withAddress(view: StoreView, request: AddAddressRequest): FloatingAddress[] {
   const ip = parseAddress(request.ip);
-  requireFeature(view, "floating-addresses", `address ${ip}`);
   const setting = hookSetting(view, request);
   const all = floatingAddressesOf(view);
   const existing = all.find((address) => address.ip === ip);

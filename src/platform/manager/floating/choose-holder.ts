@@ -5,7 +5,6 @@ import type { FloatingReport } from "../../../gen/skep/FloatingReport.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
 import { hasIngressPorts } from "../../../manager/allocator/allocate-service.ts";
 import type { NodeContact } from "../../../manager/dispatcher/hosts/missing-hosts.ts";
-import { hasFeature } from "../../../model/features/features.ts";
 import { evaluateDataPaths } from "../../../model/networks/path-verdicts.ts";
 import { isProxyNode, proxySettingsOf } from "../../../model/routes/proxy-nodes.ts";
 import type { StoreView } from "../../../store/store-view.ts";
@@ -103,7 +102,7 @@ function canStay(
     // The host is up but its daemon is down, and IPv6 traffic to published ports needs the daemon's relay.
     if (familyOf(ip) === 6 && [...view.all("service")].some(hasIngressPorts)) return false;
   }
-  if (!hasFeature(node.description, "floating-addresses")) return false;
+  if (node.description === null) return false;
   // A disconnected node only keeps an address that it is known to have taken.
   return contact === "connected" || isSettled || report?.isHeld === true;
 }

@@ -3,8 +3,7 @@ import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
-import { supportsManagedVolumes } from "../../../model/managed/managed-volumes.ts";
-import { composeSlotOf, managedFoldersOf } from "../../../model/mounts/managed-paths.ts";
+import { composeSlotOf } from "../../../model/mounts/managed-paths.ts";
 import { volumePolicyOf } from "../../../model/mounts/volume-policy.ts";
 import { projectPathsOf } from "../../../model/project-files.ts";
 import { withReason } from "../../../model/reasons.ts";
@@ -12,7 +11,6 @@ import { isJob } from "../../../model/service-mode.ts";
 import { sameTaskSpec } from "../../../model/specs/same-specs.ts";
 import { timestampMs } from "../../../model/time.ts";
 import { type TaskOfSlot, taskOfSlot } from "../../../model/volumes/task-volumes.ts";
-import { nodeListText } from "../../../model/volumes/volume-notes.ts";
 import { type ClusterImageInventory, inventoryNameOf } from "./image-inventory.ts";
 import type { TagContext } from "./tag-claims.ts";
 
@@ -87,15 +85,8 @@ function warningsOf(
     .flatMap((copy) => copy.image.volumes);
   // The path of a mount with a template is known only on the node.
   if (mounts.some(({ target }) => target.includes("{{"))) return [];
-  // Tasks deployed from a compose file get a managed volume for each VOLUME, except on nodes with an older version.
-  if (composeSlotOf(task) !== undefined) {
-    const older = nodes.filter((node) => node.description && !supportsManagedVolumes(node));
-    if (older.length === 0) return [];
-    return managedFoldersOf(spec, paths).map(
-      (path) =>
-        `data in ${path} is lost with each task on ${nodeListText(older)}: upgrade Skep there, which keeps what the task has`,
-    );
-  }
+  // Tasks deployed from a compose file get a managed volume for each VOLUME.
+  if (composeSlotOf(task) !== undefined) return [];
   const projectFileMountPaths = projectPathsOf(spec);
   return [...new Set(paths)]
     .filter((path) => !projectFileMountPaths.includes(posix.resolve("/", path)))

@@ -10,8 +10,6 @@ import type { CreateReleaseResponse } from "../../../gen/skep/CreateReleaseRespo
 import type { Release } from "../../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
 import { type FileTable, filesOf, fileTables } from "../../../manager/common/file-references.ts";
-import { recordFeature } from "../../../manager/features/record-features.ts";
-import { isFeatureAvailable, requireFeature } from "../../../model/features/availability.ts";
 import { isSingleDigestKey } from "../../../model/images/single-digest-key.ts";
 import {
   hasSucceeded,
@@ -50,11 +48,6 @@ import { staleFilesWarnings, withCurrentBuildKeys, withUntouched } from "./untou
 
 /** A release must fit into one Raft log entry. */
 const releaseBytesMax = 4 * 1024 * 1024;
-/**
- * Updates of a release can be replicated as patches, but then managers without the "release-patches" feature can no
- * longer join. That is only worthwhile from this many changed services (decision 0081).
- */
-const patchedStepsMin = 10;
 const defaultTimeoutMs = 600_000;
 
 export interface AcceptContext extends MoveContext {
@@ -72,7 +65,6 @@ export function acceptRelease(
   context: AcceptContext,
 ): CreateReleaseResponse {
   const { stack } = rawRequest;
-  requireFeature(tx, "releases", `stack ${stack}`);
   const releases = releasesOf(tx, stack);
   const serving = releases.find(hasSucceeded);
   const request = completeRequest(tx, rawRequest, serving, context);
@@ -204,7 +196,6 @@ export function acceptRelease(
   checkSize(stored);
   assertRelease(tx, stored);
   tx.create("release", stored);
-  allowPatches(tx, stored);
   pruneReleases(tx, stack);
   return {
     ...response,
@@ -242,12 +233,6 @@ function stoppedServiceWarnings(stack: string, steps: readonly ReleaseStep[]): s
       ({ name }) =>
         `service ${name} stays stopped; \`skep stack start ${stack} ${name}\` starts it`,
     );
-}
-
-function allowPatches(tx: Transaction, { steps }: Release): void {
-  const changing = steps.filter(({ action }) => action !== "STEP_KEEP");
-  if (changing.length >= patchedStepsMin && isFeatureAvailable(tx, "release-patches"))
-    recordFeature(tx, "release-patches");
 }
 
 function deployInProgressError({ stack, number, origin }: Release): ClusterError {

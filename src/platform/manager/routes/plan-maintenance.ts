@@ -4,11 +4,9 @@ import { ClusterError } from "../../../base/errors.ts";
 import type { Maintenance } from "../../../gen/skep/Maintenance.ts";
 import type { SetMaintenanceRequest } from "../../../gen/skep/SetMaintenanceRequest.ts";
 import { invalid } from "../../../model/common-checks.ts";
-import { requireFeature } from "../../../model/features/availability.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { RoutedHosts } from "../certificates/routed-hosts.ts";
-import { requireOfProxies } from "./check-options.ts";
 
 /** The subnets go on one HAProxy configuration line, which is limited to 64 words. */
 const subnetsMax = 20;
@@ -34,8 +32,6 @@ export function planMaintenance(view: StoreView, request: SetMaintenanceRequest)
   }
   const others = current.filter(({ host }) => !hosts.has(host));
   if (!request.isOn) return others;
-  requireFeature(view, "route-options", "maintenance");
-  requireOfProxies(view, "maintenance");
   const page = request.page === "" ? "" : readPage(Buffer.from(request.page), "--page");
   const allowed = subnetsOf(request.allowed);
   const added = [...hosts].map((host) => ({

@@ -6,7 +6,6 @@ import type { RouteExtras } from "../../../gen/skep/RouteExtras.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import { nameOf } from "../../../model/object-name.ts";
 import { maintenanceOf } from "../../../model/routes/maintenance.ts";
-import { maskRoute, needsMask } from "../../../model/routes/older-versions/masks.ts";
 import { filesOfRoutes } from "../../../model/routes/route-options.ts";
 import { messageCodec } from "../../../rpc/load-proto.ts";
 import type { StoreEvent } from "../../../store/objects.ts";
@@ -32,14 +31,8 @@ function withExtras(view: StoreView, item: RouteAssignment): RouteAssignment {
   const maintenance = hosts.flatMap(
     (host) => maintenanceOf(view.cluster(), host, item.stack) ?? [],
   );
-  // An old proxy would ignore a login or maintenance, and serve everyone. A masked route makes it serve nobody instead.
-  const routes = item.routes.map((route) =>
-    needsMask(route) || maintenance.some(({ host }) => host === route.host)
-      ? maskRoute(route)
-      : route,
-  );
-  const files = filesOfRoutes(routes).filter((file) => routeFileProblem(view, file) === "");
-  if (files.length + maintenance.length === 0) return { ...item, routes };
+  const files = filesOfRoutes(item.routes).filter((file) => routeFileProblem(view, file) === "");
+  if (files.length + maintenance.length === 0) return item;
   const extras: RouteExtras = { logins: [], pages: [], maintenance };
   for (const { kind, name } of files) {
     const { id: salt = "", spec } = view.byName(kind, name) ?? {};
@@ -48,7 +41,7 @@ function withExtras(view: StoreView, item: RouteAssignment): RouteAssignment {
     else
       extras.logins.push({ secret: name, salt, users: usersOf(readLogins(spec.data, name), salt) });
   }
-  return { ...item, routes, extras };
+  return { ...item, extras };
 }
 
 /** The ids of the route assignments that a secret, config or cluster event may affect. */

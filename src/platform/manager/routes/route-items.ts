@@ -5,7 +5,6 @@ import type { ProxyAssignment } from "../../../gen/skep/ProxyAssignment.ts";
 import type { RouteAssignment } from "../../../gen/skep/RouteAssignment.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import { nodesOf } from "../../../manager/orchestrator/node-list.ts";
-import { hasFeature } from "../../../model/features/features.ts";
 import { specName } from "../../../model/object-name.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
 import { isProxyNode, proxySettingsOf } from "../../../model/routes/proxy-nodes.ts";
@@ -53,11 +52,11 @@ export function certificateItem(view: StoreView, host: string): CertificateAssig
   return served ? { id: host, chain: served.chain, key: served.key } : undefined;
 }
 
-/** Whether the node is sent route assignments. Nodes without the "routes" feature would fail on them. */
+/** Whether the node is sent route assignments. */
 export function getsRoutes(view: StoreView, node: Node | undefined): boolean {
   return (
     node !== undefined &&
-    hasFeature(node.description, "routes") &&
+    node.description !== null &&
     isProxyNode(node, proxySettingsOf(view.cluster()?.spec))
   );
 }

@@ -2,7 +2,6 @@ import type { GetRouteTopResponse } from "../../../gen/skep/GetRouteTopResponse.
 import type { Node } from "../../../gen/skep/Node.ts";
 import type { RouteTopOrder } from "../../../gen/skep/RouteTopOrder.ts";
 import type { NodeRpc } from "../../../manager/dispatcher/node-rpc.ts";
-import { hasFeature } from "../../../model/features/features.ts";
 import { RequestRows, rankedMax } from "../../../model/routes/request-rows.ts";
 import { timestampMs } from "../../../model/time.ts";
 import { hostnameOf } from "../../../model/volumes/copies.ts";
@@ -18,7 +17,6 @@ const failures = {
   down: "it is down",
   silent: "it does not answer",
   slow: "it does not answer",
-  old: 'it runs an older version of Skep: run "skep node upgrade"',
 };
 
 /** Asks the nodes with a proxy for the rows of `skep route top`, and adds them up. */
@@ -31,16 +29,13 @@ export function routeTop(
   const ageSeconds = (object: Pick<Node, "meta"> | undefined) =>
     Math.floor((nowMs - timestampMs(object?.meta?.createdAt ?? null)) / 1_000);
   const proxies = [...view.all("node")].filter((node) => getsRoutes(view, node));
-  const isSupported = ({ description }: Node) => hasFeature(description, "route-latency");
   const responses = nodes.poll(
     rpcOptions,
     request.id,
-    proxies.filter(isSupported).map((node) => [node, request]),
+    proxies.map((node) => [node, request]),
   );
   if (responses === undefined) return { isComplete: false, top: null, warnings: [] };
-  const warnings = proxies
-    .filter((node) => !isSupported(node))
-    .map((node) => missingNodeWarning(node, "old"));
+  const warnings: string[] = [];
   // No requests can be missing from before the oldest of the services existed.
   const ages = request.routes.map(({ serviceId }) => ageSeconds(view.get("service", serviceId)));
   const seconds = Math.min(request.seconds, Math.max(...ages));

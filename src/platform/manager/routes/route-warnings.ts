@@ -1,31 +1,16 @@
 import { routeName } from "../../../api/syntax/routes/route-text.ts";
 import { fewNames } from "../../../base/lists.ts";
 import type { ListedProxy } from "../../../gen/skep/ListedProxy.ts";
-import type { Route } from "../../../gen/skep/Route.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
-import { type Feature, hasFeature } from "../../../model/features/features.ts";
 import { stopsAllAtOnce } from "../../../model/proxy-gap.ts";
-import { hasNewerOptions, limitOptionsOf } from "../../../model/routes/older-versions/masks.ts";
-import {
-  hasNewerSettings,
-  isProxyNode,
-  proxySettingsOf,
-} from "../../../model/routes/proxy-nodes.ts";
+import { isProxyNode, proxySettingsOf } from "../../../model/routes/proxy-nodes.ts";
 import { isRouted, routesOf } from "../../../model/routes/service-routes.ts";
 import { sameTaskSpec } from "../../../model/specs/same-specs.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 
 /** A warning names this many nodes, and counts the others. */
 const namedMax = 5;
-const tooOldStatus = { ports: [], problems: ["this version of Skep has no routes: upgrade it"] };
-const lacksBounds = "this version of Skep does not measure its requests for slow=: upgrade it";
-const lacksSettings =
-  "this version of Skep ignores --route-trusted-proxies and --route-max-header-size: upgrade it";
-const lacksLimits =
-  "this version of Skep ignores rate and compress, and answers 403 to all clients of a route with deny: upgrade it";
-const lacksOptions =
-  "this version of Skep ignores hsts, http2 and error-page, and answers 403 in place of a login, redirect, strip or maintenance: upgrade it";
 
 /** The nodes that should run the proxy. The status of one that has not reported yet is null. */
 export function listProxies(view: StoreView): ListedProxy[] {
@@ -34,8 +19,11 @@ export function listProxies(view: StoreView): ListedProxy[] {
     .filter((node) => node.status?.state !== "DOWN" && isProxyNode(node, settings))
     .flatMap(({ id, description }) => {
       if (description === null) return [];
-      const status = hasFeature(description, "routes") ? (description.proxy ?? null) : tooOldStatus;
-      return { nodeId: id, hostname: description.hostname || id, status };
+      return {
+        nodeId: id,
+        hostname: description.hostname || id,
+        status: description.proxy ?? null,
+      };
     })
     .sort((a, b) => a.hostname.localeCompare(b.hostname, "en", { numeric: true }));
 }
@@ -50,20 +38,9 @@ export function proxyWarnings(view: StoreView): string[] {
       `no node serves routes, because none that is up has the label of --route-nodes: run skep node update --label-add ${label} NODE`,
     ];
   }
-  const hasLimits = (route: Route) => limitOptionsOf([route]).length > 0;
   const hostnamesByProblem = new Map<string, string[]>();
-  for (const { nodeId, hostname, status } of proxies) {
-    // A node that has no routes at all gets no further warnings about single features.
-    const lacks = (feature: Feature) =>
-      status !== tooOldStatus &&
-      !hasFeature(view.get("node", nodeId)?.description ?? null, feature);
-    for (const problem of [
-      ...(status?.problems ?? []),
-      ...(lacks("route-options") && usesOptions(view) ? [lacksOptions] : []),
-      ...(lacks("route-limits") && hasRoute(view, hasLimits) ? [lacksLimits] : []),
-      ...(lacks("route-latency") && hasRoute(view, ({ slowMs }) => slowMs) ? [lacksBounds] : []),
-      ...(lacks("proxy-settings") && hasNewerSettings(view.cluster()?.spec) ? [lacksSettings] : []),
-    ]) {
+  for (const { hostname, status } of proxies) {
+    for (const problem of status?.problems ?? []) {
       const names = hostnamesByProblem.get(problem) ?? [];
       names.push(hostname);
       hostnamesByProblem.set(problem, names);
@@ -101,16 +78,6 @@ function grpcWarnings(view: StoreView, spec: ServiceSpec): string[] {
   return [
     `a call of gRPC to ${routeName(route)} can run twice if its task dies before it answers, because HAProxy is older than 3.0 on ${fewNames(old, namedMax)}: make the calls safe to repeat, or upgrade HAProxy; Debian 13 has 3.0`,
   ];
-}
-
-function usesOptions(view: StoreView): boolean {
-  return Boolean(view.cluster()?.maintenance?.sites.length) || hasRoute(view, hasNewerOptions);
-}
-
-function hasRoute(view: StoreView, matches: (route: Route) => unknown): boolean {
-  return [...view.all("service")].some(({ spec }) =>
-    routesOf(spec?.annotations?.labels).some(matches),
-  );
 }
 
 function downtimeWarnings(spec: ServiceSpec, before: ServiceSpec | null): string[] {

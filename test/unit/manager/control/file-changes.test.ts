@@ -6,7 +6,7 @@ import type { Admission, FileUpdate } from "../../../../src/manager/control/admi
 import { changeFile } from "../../../../src/manager/control/change-file.ts";
 import { removeFile } from "../../../../src/manager/control/secrets-and-configs.ts";
 import { earlierVersionWarnings } from "../../../../src/manager/control/service-references.ts";
-import { aNode, aService, aServiceSpec, aTaskSpec } from "../../../support/fakes/builders.ts";
+import { aService, aServiceSpec, aTaskSpec } from "../../../support/fakes/builders.ts";
 import { aFile, aNamedService, type State, stateWith } from "../../../support/fakes/states.ts";
 import { having, partOf, refused, table } from "../../../support/tables.ts";
 import { ofShop } from "../../platform/manager/data/volumes/mounting-services.ts";
@@ -50,10 +50,6 @@ table(
     "all if that earlier one is named": [
       ["old", leaving("old")],
       refused(/service: web \(its update/),
-    ],
-    "all if a manager knows no versions": [
-      ["key", { ...leaving("id-key"), node: [aNode({ role: "MANAGER" })] }],
-      refused(/in use/),
     ],
     "all if services name it": [
       ["key", { service: ["a", "b"].map((name) => aNamedService(name, using("id-key"))) }],

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { createRootCa } from "../../../../src/ca/issuing/root-ca.ts";
 import type { Cluster } from "../../../../src/gen/skep/Cluster.ts";
 import type { ListFilters } from "../../../../src/gen/skep/ListFilters.ts";
-import type { LogSubscriptionOptions } from "../../../../src/gen/skep/LogSubscriptionOptions.ts";
 import type { Release } from "../../../../src/gen/skep/Release.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import { type ReferableTable, tryResolve } from "../../../../src/manager/common/resolve.ts";
@@ -21,7 +20,6 @@ import {
 import { secretMethods } from "../../../../src/manager/control/secrets-and-configs.ts";
 import { serviceMethods } from "../../../../src/manager/control/services.ts";
 import { stopServiceMethods } from "../../../../src/manager/control/stop-service.ts";
-import { upgradeReason } from "../../../../src/manager/logs/older-versions/searches.ts";
 import { backupKeyText, parseBackupKey } from "../../../../src/manager/recovery/backup-key.ts";
 import type { StoreEvent } from "../../../../src/store/objects.ts";
 import {
@@ -35,7 +33,7 @@ import {
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { aFile, aNamedService, stateWith } from "../../../support/fakes/states.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
-import { accepted, having, type Parts, partOf, refused, table } from "../../../support/tables.ts";
+import { accepted, having, partOf, refused, table } from "../../../support/tables.ts";
 import {
   aReleaseOf,
   leaderContext,
@@ -214,15 +212,3 @@ table("the key of a backup", parseBackupKey, {
   "may end in a newline": [`${key}\n`, Buffer.alloc(32)],
   "may have no stray character": [`${key}!`, refused(/not a valid backup key/)],
 });
-
-table(
-  "for its logs, an older node",
-  (given: Parts<LogSubscriptionOptions>) => upgradeReason(partOf<LogSubscriptionOptions>(given)),
-  {
-    "takes --tail": [{ tail: 5 }, undefined],
-    "needs an upgrade to combine it with --until": [
-      { tail: 5, until: { seconds: 1 } },
-      /--tail with --until/,
-    ],
-  },
-);

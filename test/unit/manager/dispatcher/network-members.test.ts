@@ -10,7 +10,7 @@ import {
   withForwarding,
 } from "../../../../src/manager/dispatcher/plan-forwarding.ts";
 import { goesOutOfService, isStopping } from "../../../../src/manager/dispatcher/stop-holds.ts";
-import { aNetwork, aNode, aService, aTask } from "../../../support/fakes/builders.ts";
+import { aNetwork, aService, aTask } from "../../../support/fakes/builders.ts";
 import { aHost, down, type State, stateWith } from "../../../support/fakes/states.ts";
 import { accepted, refused, table } from "../../../support/tables.ts";
 
@@ -45,10 +45,6 @@ table(
     ),
   {
     "needs an overlay": [[network({ driver: { name: "bridge" } })], refused(/for services only/)],
-    "needs a node with the network's features": [
-      [{ ...network({ ipv6Enabled: true }), node: [aNode()] }],
-      refused(/IPv6/),
-    ],
     "refuses a long alias": [[{}, { aliases: ["a".repeat(256)] }], refused(/1 to 255 characters/)],
     "needs a subnet of the address's family": [
       [{}, { address6: "fd00::1" }],

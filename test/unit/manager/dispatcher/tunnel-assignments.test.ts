@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { AssignmentIndex } from "../../../../src/manager/dispatcher/assignment-index.ts";
 import { NodeAssignments } from "../../../../src/manager/dispatcher/node-assignments.ts";
-import { admitNetwork } from "../../../../src/manager/features/admit.ts";
 import { aCluster, aNetwork, aNode, aTask } from "../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 
@@ -49,9 +48,5 @@ describe("the assignments of an encrypted network", () => {
   it("leave out a node whose version would send in the clear", () => {
     assert.equal(networkOf("old"), undefined);
     assert.equal(peerOf("a", "old"), undefined);
-  });
-
-  it("do not come about while a manager has such a version", () => {
-    assert.throws(() => network.spec && admitNetwork(view, network.spec), /manager old .*upgrade/);
   });
 });

@@ -15,7 +15,7 @@ import {
   tunnelProblems,
 } from "../../../../src/platform/manager/health/problems/traffic-problems.ts";
 import type { ClusterApi } from "../../../../src/rest/backend/cluster-api.ts";
-import { aCluster, aNetwork, aNode, aTask } from "../../../support/fakes/builders.ts";
+import { aCluster, aNetwork, aNode } from "../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 import { named, ReleaseCluster, step } from "../../platform/manager/releases/release-cluster.ts";
@@ -140,20 +140,11 @@ describe("the swarm's settings for networks", () => {
   });
 
   it("refuse what they cannot do, and change nothing", async () => {
-    const { memory, control, set, encrypted } = swarm(
-      node("a"),
-      node("b", { features: ["encryption"] }),
-    );
-    const tooOld = /node b runs a version of Skep without .*upgrade it/;
-    await assert.rejects(set({ "skep.encrypted": "true" }), tooOld);
-    await assert.rejects(set({ "skep.data-path-from": "nodes" }), tooOld);
+    const { control, set, encrypted } = swarm(node("a"), node("b"));
     await assert.rejects(set({ "skep.encrypted": "yes" }), /true or false/);
     await assert.rejects(set({ "skep.data-path-from": "10.0.0.0/8" }), /give any, or nodes/);
     await assert.rejects(control.updateNetwork({ ref: "lan", encrypted: true }), /only an overlay/);
     assert.deepEqual(encrypted(), ["own"]);
-    await control.updateNetwork({ ref: "back", encrypted: true });
-    memory.seed("task", aTask({ nodeId: "b", networks: [{ networkId: "back" }] }));
-    await assert.rejects(control.updateNetwork({ ref: "back", encrypted: false }), tooOld);
   });
 
   it("are a problem if an earlier leader has stored them without effect", () => {

@@ -14,8 +14,7 @@ import type { StoreEvent } from "../../../../src/store/objects.ts";
 import { aCluster, aNetwork, aNode, aTask } from "../../../support/fakes/builders.ts";
 import { aHost, down, type State, stateWith } from "../../../support/fakes/states.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
-import { accepted, refused, table } from "../../../support/tables.ts";
-import { stopped } from "../../platform/manager/data/volumes/mounting-services.ts";
+import { accepted, table } from "../../../support/tables.ts";
 import { decided } from "../reconciler-steps.ts";
 
 const encrypted = aNetwork({ spec: { driver: { options: { encrypted: "" } } } });
@@ -123,15 +122,13 @@ table(
 const member = { networks: [{ networkId: "network1" }] };
 
 table(
-  "the encryption of a network beside an older node",
+  "the encryption of a network",
   (given: State) => {
     const tx = stateWith({ network: [aNetwork()], node: [aNode()], ...given });
     setNetworkEncryption(tx, must(tx.get("network", "network1"), "the network"), true);
   },
   {
-    "is refused while that has a task on it": [{ task: [aTask(member)] }, refused(/host1/)],
-    "is allowed when the task has ended": [{ task: [aTask({ ...member, ...stopped })] }, accepted],
-    "ignores tasks outside the network": [{ task: [aTask()] }, accepted],
+    "is allowed while a task is on it": [{ task: [aTask(member)] }, accepted],
     "is allowed if the swarm encrypts all networks": [
       { cluster: [aCluster({ spec: { annotations: { labels: { "skep.encrypted": "true" } } } })] },
       accepted,

@@ -10,7 +10,7 @@ import { Handoff } from "../../../../src/manager/logs/handoff.ts";
 import { LogBroker } from "../../../../src/manager/logs/log-broker.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
 import { messageCodec } from "../../../../src/rpc/load-proto.ts";
-import { aNode, aTask } from "../../../support/fakes/builders.ts";
+import { aTask } from "../../../support/fakes/builders.ts";
 import { settle } from "../../../support/fakes/fake-clock.ts";
 import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
@@ -139,24 +139,23 @@ describe("the log broker", () => {
     assert.deepEqual([reader.lines, reader.result.end], [["a"], "ended"]);
   });
 
-  it("tells a reader who follows a search of old and lost nodes at once", async () => {
-    memory.seed("node", aNode({ description: { hostname: "old", features: ["routes"] } }));
-    const [one, two] = [listen("node1"), listen("node2")];
+  it("tells a reader who follows a search of lost nodes at once", async () => {
+    const [, two] = [listen("node1"), listen("node2")];
     const reader = subscribe(true, undefined, { pattern: "a" });
     two.abort.abort();
     await settle();
-    assert.match(reader.lines.join(), /node1 needs Skep 0.5.0.*host old.*node2 is not available/);
-    assert.deepEqual([one.told, reader.result.end], [[], undefined]);
+    assert.match(reader.lines.join(), /node2 is not available/);
+    assert.equal(reader.result.end, undefined);
   });
 
-  it("stops following at until, also where an old node goes on", async () => {
-    memory.seed("node", aNode({ description: { features: ["routes"] } }));
-    const [, two] = [listen("node1"), listen("node2")];
+  it("stops following at until", async () => {
+    const [one, two] = [listen("node1"), listen("node2")];
     const reader = subscribe(true, undefined, { until: toTimestamp(memory.clock.now() + 90_000) });
     await memory.clock.run(89_000);
+    await broker.publish("node1", messages(one.told[0]?.id, "node1"));
     await broker.publish("node2", messages(two.told[0]?.id, "node2"));
     assert.equal(reader.result.end, undefined);
-    await memory.clock.run(11_001);
+    await memory.clock.run(1_001);
     assert.equal(reader.result.end, "ended");
   });
 

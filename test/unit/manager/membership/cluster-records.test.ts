@@ -1,7 +1,4 @@
-import type { Cluster } from "../../../../src/gen/skep/Cluster.ts";
-import type { ServiceSpec } from "../../../../src/gen/skep/ServiceSpec.ts";
 import { changeNode } from "../../../../src/manager/common/change-node.ts";
-import { admitCluster, requireServiceFeatures } from "../../../../src/manager/features/admit.ts";
 import {
   featureRecorder,
   recordFeature,
@@ -16,16 +13,9 @@ import {
   refusalOf,
 } from "../../../../src/manager/membership/removed-members.ts";
 import type { StoreEvent } from "../../../../src/store/objects.ts";
-import { aCluster, aNetwork, aNode, aServiceSpec } from "../../../support/fakes/builders.ts";
-import {
-  aHost,
-  aRoutedService,
-  aVolume,
-  type State,
-  stateWith,
-} from "../../../support/fakes/states.ts";
-import { accepted, having, partOf, refused, table } from "../../../support/tables.ts";
-import { specIn } from "../../platform/manager/data/volumes/mounting-services.ts";
+import { aCluster, aNetwork, aNode } from "../../../support/fakes/builders.ts";
+import { aHost, aVolume, type State, stateWith } from "../../../support/fakes/states.ts";
+import { having, partOf, table } from "../../../support/tables.ts";
 import { decided } from "../reconciler-steps.ts";
 
 const ipv6 = { network: [aNetwork({ spec: { ipv6Enabled: true } })] };
@@ -180,28 +170,6 @@ table(
     "at its first use": [{}, ["ipv6"]],
     "only once": [{ cluster: [aCluster({ features: ["ipv6"] })] }, ["ipv6"]],
     "not before the cluster exists": [{ cluster: [] }, undefined],
-  },
-);
-
-const hooked = aCluster({ webhook: {} });
-const routed = specIn(aRoutedService("web", "example.com:80"));
-
-table(
-  "with an old manager, a setting of the swarm",
-  (before: Cluster) => admitCluster(stateWith({ node: [oldManager] }), hooked, before),
-  {
-    "may not be added": [aCluster(), refused(/host1/)],
-    "may stay": [hooked, accepted],
-  },
-);
-
-table(
-  "with an old manager, a route",
-  (before: ServiceSpec) =>
-    requireServiceFeatures(stateWith({ node: [oldManager] }), routed, before),
-  {
-    "may not be added": [aServiceSpec(), refused(/host1/)],
-    "may stay": [routed, accepted],
   },
 );
 

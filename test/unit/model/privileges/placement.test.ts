@@ -127,8 +127,6 @@ describe("the keys that a stack is deployed without", () => {
     ["a global service is new", { spec: global }, /^$/],
     ["a global service runs", { spec: global, present: plain }, /^privileged: .* on a$/],
     ["only the device is missing", { spec: service(asking({ devices: "/dev/x" })) }, /^$/],
-    ["a manager is old", { nodes: [allowing, oldNode("m", "MANAGER")] }, /shm_size: .* old on m$/],
-    ["a worker is old", { nodes: [allowing, oldNode("w", "WORKER")] }, /^$/],
     ["a deployer updates", { isAdmin: false, present: plain }, /^privileged: .* admin$/],
     ["a deployer loosens", { isAdmin: false, present: plain, spec: loose }, /^seccomp: .* admin$/],
     ["a deployer creates, and is refused", { isAdmin: false }, /^$/],

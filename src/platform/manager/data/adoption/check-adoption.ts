@@ -22,7 +22,7 @@ export function checkAdoption(
 ): CheckAdoptionResponse {
   const requests = commands.flatMap((command) => {
     const node = view.get("node", command.nodeId);
-    return node && canAdopt(node) ? [[node, { ...command, id }] as const] : [];
+    return node ? [[node, { ...command, id }] as const] : [];
   });
   const responses = nodes.poll(pollOptions, id, requests);
   if (responses === undefined) return { isComplete: false, reports: [] };
@@ -36,13 +36,8 @@ export function checkAdoption(
   return { isComplete: true, reports };
 }
 
-/** Versions that support adoption always report `docker`. A node without a description yet is assumed to. */
-function canAdopt({ description }: Node): boolean {
-  return description === null || Boolean(description.docker);
-}
-
 function noResponseReason(node: Node | undefined): string {
   if (node === undefined || isDown(node))
     return "it is down: bring it back, or remove it from the swarm";
-  return canAdopt(node) ? "it does not answer" : "its version of Skep cannot adopt: upgrade it";
+  return "it does not answer";
 }

@@ -1,8 +1,6 @@
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { restorePolicyIn } from "../../../../model/backups/backup-labels.ts";
-import { features, hasFeature } from "../../../../model/features/features.ts";
-import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { bestFirst, restoreBlocker } from "../backups/restore-target.ts";
 import { homeSizeOf, placementBlocker } from "../volumes/blockers.ts";
@@ -33,8 +31,7 @@ export function chooseTarget(
     const reason =
       placementBlocker(view, users, node) ||
       missingPathBlocker(view, users, node) ||
-      group.map((volume) => restoreBlocker(view, volume, data, node)).find(Boolean) ||
-      versionBlocker(node);
+      (group.map((volume) => restoreBlocker(view, volume, data, node)).find(Boolean) ?? "");
     if (reason === "") return node;
     reasons.push(reason);
   }
@@ -53,11 +50,4 @@ export function uncoveredMountBlocker(view: StoreView, group: readonly Volume[])
       return `volume ${other.id}, which is mounted with ${volume.id}, would not be restored`;
   }
   return "";
-}
-
-/** Blocks if the node can neither enforce a lease nor run an automatic restore. */
-export function versionBlocker(node: Node): string {
-  return hasFeature(node.description, "automatic-restores")
-    ? ""
-    : `node ${hostnameOf(node)} must be upgraded to Skep ${features["automatic-restores"].since} or later first`;
 }

@@ -9,7 +9,6 @@ import type { Node } from "../../../../gen/skep/Node.ts";
 import { addressesToTry } from "../../../../manager/dispatcher/hosts/host-evidence.ts";
 import type { NodeRpc } from "../../../../manager/dispatcher/node-rpc.ts";
 import { clockAheadMs } from "../../../../model/agreed-time.ts";
-import { hasFeature } from "../../../../model/features/features.ts";
 import { timestampMs } from "../../../../model/time.ts";
 import type { StoreEvent } from "../../../../store/objects.ts";
 import type { Store } from "../../../../store/store.ts";
@@ -198,9 +197,7 @@ export class OutageWatch {
     const id = newId(random);
     const reports = await nodes.request(
       { kind: "witness", id, timeoutMs: reportTimeoutMs },
-      connected
-        .filter(({ description }) => hasFeature(description, "automatic-restores"))
-        .map((witness) => [witness.id, { id, hosts }]),
+      connected.map((witness) => [witness.id, { id, hosts }]),
     );
     if (reports.size === 0) return undefined;
     const offsets = [...reports]

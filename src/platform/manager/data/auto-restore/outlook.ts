@@ -5,7 +5,6 @@ import type { Node } from "../../../../gen/skep/Node.ts";
 import type { RestorePoint } from "../../../../gen/skep/RestorePoint.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { slewRate } from "../../../../manager/cluster-clock.ts";
-import { features, hasFeature } from "../../../../model/features/features.ts";
 import { timestampMs } from "../../../../model/time.ts";
 import { hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
@@ -86,8 +85,6 @@ function hostBlocker(
     return `the host of node ${host} still answers, so its tasks may be running`;
   if (isInReboot(node.spec?.annotations?.labels))
     return `"skep node reboot" has not finished with node ${host}; "skep node update --label-rm ${rebootLabel} ${hostnameOf(node)}" gives that up`;
-  if (!hasFeature(node.description, "automatic-restores"))
-    return `node ${host} runs a version before ${features["automatic-restores"].since}, which does not stop its tasks when it is cut off`;
   if (group.some(({ home }) => !home?.lease))
     return `node ${host} went down before it learned of the policy, so its tasks may be running`;
   const isMember = (id: string) => id !== node.id && view.get("node", id)?.managerStatus;
@@ -131,5 +128,5 @@ function missingPointText({ id, backups }: Volume): string {
   if (!backups.lastAt) return "the repository is missing for now";
   return backups.restorePoint
     ? `volume ${id} has had no backup since its data was replaced`
-    : `the last backup of volume ${id} was lost, or made before Skep ${features["automatic-restores"].since}`;
+    : `the last backup of volume ${id} was lost, or does not record when its data was read`;
 }

@@ -5,7 +5,6 @@ import type { LeaseRecord } from "../../../../gen/skep/LeaseRecord.ts";
 import type { LeaseTerms } from "../../../../gen/skep/LeaseTerms.ts";
 import type { Peer } from "../../../../gen/skep/Peer.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
-import { isFeatureAvailable } from "../../../../model/features/availability.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { withTransferCancelled } from "../volumes/advance-transfer.ts";
 import { restorePolicyOf } from "./coverage.ts";
@@ -23,11 +22,10 @@ export function planLeases(
   managers: readonly Peer[],
 ): LeasePlan {
   const plan: LeasePlan = { granted: [], volumes: [] };
-  const isAvailable = isFeatureAvailable(view, "automatic-restores");
   for (const stored of view.all("volume")) {
     if (stored.home?.nodeId !== nodeId || stored.home.copyId === "") continue;
     const { lease: recorded, ...home } = stored.home;
-    const policy = isAvailable ? restorePolicyOf(view, stored) : undefined;
+    const policy = restorePolicyOf(view, stored);
     const terms = policy && { restoreAfterMs: policy.restoreAfterMs, managers: [...managers] };
     if (terms) plan.granted.push({ name: stored.name, copyId: home.copyId, terms });
     // The node keeps its present terms if this response is lost. A node that holds none starts no task while there is

@@ -80,7 +80,7 @@ export function requestRestore(
   const restored = [request, ...companionsToRestore(tx, volume, request)];
   const kind = "TRANSFER_RESTORE";
   const totalBytes = restored.reduce((sum, saved) => sum + saved.diskBytes, 0);
-  const data = { kind, diskBytes: totalBytes, isOtherVolumesBackup: request.isFromOther } as const;
+  const data = { kind, diskBytes: totalBytes } as const;
   const node = restoreTarget(tx, volume, data, requestedNode);
   const transferId = context.newId();
   const { allowsMetadataLoss } = request;

@@ -3,7 +3,6 @@ import { groupBy } from "../../../../base/lists.ts";
 import { formatBytes } from "../../../../base/size.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
-import { features, hasFeature } from "../../../../model/features/features.ts";
 import { constraintsAllow } from "../../../../model/volumes/allowed-nodes.ts";
 import { hostnameOf, inventoryOf, isDown } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
@@ -25,7 +24,6 @@ const reasonsMax = 5;
 export interface RestoredData {
   readonly kind: "TRANSFER_RESTORE" | "TRANSFER_CLONE";
   readonly diskBytes: number;
-  readonly isOtherVolumesBackup?: boolean | undefined;
 }
 
 /**
@@ -60,13 +58,12 @@ export function restoreTarget(
 export function restoreBlocker(
   view: StoreView,
   volume: Volume,
-  { kind, diskBytes, isOtherVolumesBackup }: RestoredData,
+  { kind, diskBytes }: RestoredData,
   node: Node,
 ): string {
   const free = unreservedBytesOf(view, node);
   return (
     replacementBlocker(view, volume, kind, node) ||
-    (isOtherVolumesBackup ? versionBlocker(node) : "") ||
     (free < diskBytes
       ? `node ${hostnameOf(node)} has ${formatBytes(free)} free, but the ${kind === "TRANSFER_CLONE" ? "copy" : "backup"} needs ${formatBytes(diskBytes)}`
       : "")
@@ -98,12 +95,6 @@ function unreservedBytesOf(view: StoreView, node: Node): number {
     bytes -= Math.max(0, (volume.transfer.diskBytes ?? 0) - (report?.copiedBytes ?? 0));
   }
   return Math.max(0, bytes);
-}
-
-function versionBlocker(node: Node): string {
-  return hasFeature(node.description, "restores")
-    ? ""
-    : `node ${hostnameOf(node)} must be upgraded to Skep ${features.restores.since} or later to take another volume's backup`;
 }
 
 function liveNodeOf(view: StoreView, { transfer, home }: Volume): Node | undefined {

@@ -24,7 +24,6 @@ import {
   isStored,
   recordedSlotsOf,
 } from "../../../../model/managed/records.ts";
-import { allNodesSupportSharedCopies } from "../../../../model/managed/shared-copies.ts";
 import {
   managedFilesOf,
   managedFoldersOf,
@@ -103,7 +102,7 @@ function changesOfRecord(
   const copied = `has data in ${path}, which is copied into its new mount there`;
   if (racesWithOtherTask(slotEdits, slotEdit, next))
     return [leftBehind(`${copied} only if no other task fills that first: otherwise it`)];
-  if (!allNodesSupportSharedCopies(view) || mayHaveFiles(view, edit, next))
+  if (mayHaveFiles(view, edit, next))
     return [leftBehind(`${copied} only if that has no files: otherwise it`)];
   return [{ text: `${subject} ${copied}`, isLeftBehind: false }];
 }

@@ -20,7 +20,6 @@ import {
   isInService,
   managedPathsOn,
   managedVolumesOf,
-  supportsManagedVolumes,
 } from "../../../../model/managed/managed-volumes.ts";
 import {
   requiredManagedVolumesOf,
@@ -136,7 +135,7 @@ function planTaskUpdate(
     const expectedNodeId = found.find((data) => data.name === name)?.expectedNodeId;
     return (validNodeIdOf(view, name) ?? expectedNodeId) === task.nodeId;
   };
-  const paths = !isGlobalTask && supportsManagedVolumes(node) ? managedPathsOn(node, task) : [];
+  const paths = !isGlobalTask && node?.description ? managedPathsOn(node, task) : [];
   const volumesElsewhere = required.filter(
     (volume) =>
       !isOnTaskNode(volume) && paths.includes(volume.path) && !isSplitFile(view, task, volume),

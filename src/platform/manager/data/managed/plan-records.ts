@@ -5,16 +5,12 @@ import type { Kept } from "../../../../gen/skep/Kept.ts";
 import type { KeptVolume } from "../../../../gen/skep/KeptVolume.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
-import { isFeatureAvailable } from "../../../../model/features/availability.ts";
 import {
   type DataOwner,
   destinationMountOf,
   managedVolumesOf,
 } from "../../../../model/managed/managed-volumes.ts";
-import {
-  allNodesSupportSharedCopies,
-  mountPartnersOf,
-} from "../../../../model/managed/shared-copies.ts";
+import { mountPartnersOf } from "../../../../model/managed/shared-copies.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
 import { mountsVolume } from "../../../../model/volumes/planned-mounts.ts";
 import { taskOfSlot, volumeOfMount } from "../../../../model/volumes/task-volumes.ts";
@@ -35,10 +31,7 @@ export function planVolumeRecords(view: StoreView, service: Service | undefined)
     volumes.flatMap((managed) => withDestination(view, owner, managed) ?? []);
   const migrationsOf = (partner: DataOwner) =>
     withDestinations(partner, managedVolumesOf(view, partner, taskOfSlot(partner, 1)));
-  // Requires support on all managers, since an older one would drop the record of where the data went.
-  const migrating = isFeatureAvailable(view, "kept-state")
-    ? [...withDestinations(service, kept.volumes), ...partners.flatMap(migrationsOf)]
-    : [];
+  const migrating = [...withDestinations(service, kept.volumes), ...partners.flatMap(migrationsOf)];
   return [...view.all("volume")].flatMap((volume) => {
     const before = volume.kept ?? emptyManagedState;
     const user = volume.users.find(
@@ -91,11 +84,10 @@ function withDestination(
 }
 
 // Whether a spec still needs the managed volume under its old name. An anonymous mount (`- /data`) is redirected to the
-// destination only for the owning service, and only if all nodes have the "shared-copies" feature.
+// destination only for the owning service.
 function isNeededByName(view: StoreView, owner: DataOwner, { name }: KeptVolume): boolean {
-  const isRedirected = allNodesSupportSharedCopies(view);
   return [...view.all("service")]
-    .filter(({ id }) => id !== owner.id || !isRedirected)
+    .filter(({ id }) => id !== owner.id)
     .some(({ id, spec, previousSpec }) =>
       [spec, previousSpec].some((version) => mountsVolume({ id, spec: version }, name)),
     );

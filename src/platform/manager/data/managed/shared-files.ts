@@ -7,7 +7,6 @@ import {
 import { filesTargetOf } from "../../../../api/syntax/project-files/marks.ts";
 import type { CreateReleaseRequest } from "../../../../gen/skep/CreateReleaseRequest.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
-import { hasFeature } from "../../../../model/features/features.ts";
 import { taskStorageSpecOf } from "../../../../model/handover/storages.ts";
 import { dataOwnerNamed } from "../../../../model/managed/records.ts";
 import { composeSlotOf } from "../../../../model/mounts/managed-paths.ts";
@@ -51,16 +50,12 @@ export function withSharedFiles(
     .filter((spec) => stackOfSpec(spec) === request.stack)
     .flatMap(fileMountsOf)
     .map((mount) => planMount(view, request.stack, mount));
-  const mayJoin = [...view.all("node")].every(({ description }) =>
-    hasFeature(description, "shared-files"),
-  );
   const services = request.services.map((step) => {
     const files = new Map<string, string>();
     for (const mount of mounts.filter(({ service }) => service === step.spec?.annotations?.name)) {
-      const key =
-        mayJoin && !mount.existingKey
-          ? keyToJoin(view, request.stack, mount, mounts)
-          : mount.sharedKey;
+      const key = mount.existingKey
+        ? mount.sharedKey
+        : keyToJoin(view, request.stack, mount, mounts);
       if (key !== undefined) files.set(mount.path, key);
     }
     const { [sharedFilesLabel]: _, ...labels } = step.spec?.task?.container?.labels ?? {};

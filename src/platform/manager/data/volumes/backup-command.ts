@@ -4,7 +4,6 @@ import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
 import { clockAheadMs, confirmedMs } from "../../../../model/agreed-time.ts";
 import { lateRunsOf } from "../../../../model/backups/late-backups.ts";
 import { isFixedCount, parseRetention } from "../../../../model/backups/retention.ts";
-import { hasFeature } from "../../../../model/features/features.ts";
 import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { repositoryAccess } from "../repository/access.ts";
@@ -27,7 +26,7 @@ export function backupCommandFor(
       id: run.id,
       copyId: run.copyId,
       maxPauseMs: remainingPauseMs(view, volume),
-      keep: retentionRuleForNode(view, volume, nodeId),
+      keep: retentionRuleForNode(view, volume),
       dataId: run.dataId ?? "",
       stack: declaredOwnerOf(volume),
       confirmedMs: confirmedMs(view),
@@ -61,14 +60,12 @@ function parentSnapshotOf(view: StoreView, { backups }: Volume): string {
 }
 
 // The rule that the node applies after its backup, or "" to leave expiry to the leader. Nodes get only "keep the last
-// N" rules, because older nodes would delete recent backups under a calendar rule.
-function retentionRuleForNode(view: StoreView, volume: Volume, nodeId: string): string {
+// N" rules.
+function retentionRuleForNode(view: StoreView, volume: Volume): string {
   // A node would remove the backup that an automatic restore needs before the leader has learned of the next one. And
   // only the leader knows which backups are late.
   if (volume.home?.lease || lateRunsOf(volume).length > 0) return "";
   const rule = retentionRuleOf(view, volume) ?? "";
   const retention = parseRetention(rule);
-  // A node without this feature deletes the rest of a backup if restic skips one of its two snapshots.
-  const mayExpire = hasFeature(view.get("node", nodeId)?.description ?? null, "complete-listings");
-  return mayExpire && retention !== undefined && isFixedCount(retention) ? rule : "";
+  return retention !== undefined && isFixedCount(retention) ? rule : "";
 }

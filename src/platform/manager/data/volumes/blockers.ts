@@ -5,7 +5,6 @@ import type { Task } from "../../../../gen/skep/Task.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { createTask } from "../../../../manager/orchestrator/new-task.ts";
 import { isLive } from "../../../../manager/orchestrator/task-queries.ts";
-import { features } from "../../../../model/features/features.ts";
 import {
   constraintExcludesNode,
   pathConstraintOf,
@@ -76,12 +75,11 @@ export function targetBlocker(view: StoreView, volumes: readonly Volume[], node:
   return "";
 }
 
-/** Blocks if the node's version is too old for transfers, or `program` is not installed there. */
+/** Blocks if the node has not reported its volumes, or `program` is not installed there. */
 export function capabilityBlocker(node: Node, program?: string): string {
   const inventory = inventoryOf(node);
   const host = hostnameOf(node);
-  if (inventory === undefined)
-    return `node ${host} must be upgraded to Skep ${features.volumes.since} or later first`;
+  if (inventory === undefined) return `node ${host} has not reported its volumes yet`;
   if (program === undefined || !inventory.missingPrograms.includes(program)) return "";
   return `node ${host} has no ${program}: install it there with "apt install ${program}"`;
 }

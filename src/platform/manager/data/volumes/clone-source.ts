@@ -1,7 +1,7 @@
 import type { CloneSource } from "../../../../gen/skep/CloneSource.ts";
 import { copiesOn, hostnameOf, inventoryOf, isDown } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { cloneBlocker } from "./start-transfer.ts";
+import { capabilityBlocker } from "./blockers.ts";
 
 /** Why the copy cannot be read into another volume; "" if it can. It must be set aside, so that nothing writes to it. */
 export function cloneSourceBlocker(view: StoreView, { name, copyId, nodeId }: CloneSource): string {
@@ -16,5 +16,5 @@ export function cloneSourceBlocker(view: StoreView, { name, copyId, nodeId }: Cl
     return `${subject} is not set aside, so containers may write to it; if its node has just returned, try again in a few seconds`;
   if (inventoryOf(node)?.address === "")
     return `node ${host} cannot send volumes: run "skep system doctor" there`;
-  return cloneBlocker(node);
+  return capabilityBlocker(node, "rsync");
 }

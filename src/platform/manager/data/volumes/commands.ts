@@ -8,7 +8,6 @@ import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
 import type { AssignmentPart } from "../../../../manager/dispatcher/assignment-index.ts";
 import { splitKey } from "../../../../manager/dispatcher/assignment-items.ts";
 import { restorePolicyIn } from "../../../../model/backups/backup-labels.ts";
-import { hasFeature } from "../../../../model/features/features.ts";
 import { copiesOn, inventoryOf } from "../../../../model/volumes/copies.ts";
 import { isNoopVolumeCommand, noopVolumeCommand } from "../../../../model/volumes/noop-command.ts";
 import { currentUsersOf, servicesNeeding } from "../../../../model/volumes/tracking.ts";
@@ -63,9 +62,7 @@ export function assignmentFor(
 ): VolumeOrder | undefined {
   const command = volumeCommandFor(view, volumeId, nodeId);
   const { name = "", home } = view.get("volume", volumeId) ?? {};
-  const description = view.get("node", nodeId)?.description ?? null;
-  if (!home || home.nodeId === nodeId || !hasFeature(description, "homes-elsewhere"))
-    return command;
+  if (!home || home.nodeId === nodeId) return command;
   return { ...(command ?? noopVolumeCommand(volumeId, name)), homeElsewhere: home.hostname };
 }
 

@@ -11,7 +11,6 @@ import { withTransferCancelled } from "./advance-transfer.ts";
 import { consistencyGroupOf, isUnused } from "./consistency-group.ts";
 import { isUnusedByOwner } from "./foreign-users.ts";
 import { isHome } from "./list-volumes.ts";
-import { unverifiedMoveWarning } from "./older-versions/unverified-move.ts";
 import { ownerOf } from "./owner.ts";
 import { placementGroupOf } from "./placement-group.ts";
 import { moveBlocker, withMoveStarted } from "./plan-move.ts";
@@ -64,7 +63,6 @@ export function requestMove(
   return {
     transferId: moving[0]?.transfer?.id ?? "",
     volumeIds: moving.map(({ id }) => id),
-    ...unverifiedMoveWarning(tx, moving, node),
   };
 }
 

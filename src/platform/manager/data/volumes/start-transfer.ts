@@ -3,7 +3,6 @@ import type { Node } from "../../../../gen/skep/Node.ts";
 import type { TransferKind } from "../../../../gen/skep/TransferKind.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import type { VolumeTransfer } from "../../../../gen/skep/VolumeTransfer.ts";
-import { features, hasFeature } from "../../../../model/features/features.ts";
 import { toTimestamp } from "../../../../model/time.ts";
 import { hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
@@ -93,16 +92,9 @@ export function replacementBlocker(
   return (
     targetBlocker(view, [volume], node) ||
     (kind === "TRANSFER_RESTORE" ? capabilityBlocker(node, "restic") : "") ||
-    (kind === "TRANSFER_CLONE" ? cloneBlocker(node) : "") ||
+    (kind === "TRANSFER_CLONE" ? capabilityBlocker(node, "rsync") : "") ||
     (stays ? "" : usersBlocker(view, volume, node))
   );
-}
-
-/** Why a node can be neither the source nor the destination of a clone; "" if it can. */
-export function cloneBlocker(node: Node): string {
-  return hasFeature(node.description, "stale-copies")
-    ? capabilityBlocker(node, "rsync")
-    : `node ${hostnameOf(node)} must be upgraded to Skep ${features["stale-copies"].since} or later first`;
 }
 
 // If no available node can run the volume's services, they need both the data and new constraints. Deploying new

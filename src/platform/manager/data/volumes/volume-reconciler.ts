@@ -1,6 +1,5 @@
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
-import { isFeatureAvailable } from "../../../../model/features/availability.ts";
 import { hasComposeSemantics } from "../../../../model/mounts/managed-paths.ts";
 import { nameOf } from "../../../../model/object-name.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
@@ -35,7 +34,6 @@ export const volumeReconciler: Reconciler = {
   allKeys: () => [everything],
   reconcile(view, key, context) {
     if (key === everything) return { changes: [], alsoDecide: [...keysOfAll(view)] };
-    if (!isFeatureAvailable(view, "volumes")) return { changes: [] };
     const id = key.slice(key.indexOf("/") + 1);
     if (key.startsWith("volume/")) return reconcileVolume(view, id, context);
     return { changes: reconcileService(view, id) };

@@ -10,7 +10,6 @@ import type { TaskSpecInput } from "../../../../gen/skep/TaskSpec.ts";
 import { resolve } from "../../../../manager/common/resolve.ts";
 import { createTask, type DecisionContext } from "../../../../manager/orchestrator/new-task.ts";
 import { exclusiveFilesOf } from "../../../../model/database-files.ts";
-import { requireFeature } from "../../../../model/features/availability.ts";
 import { pathConstraintOf } from "../../../../model/host-paths/path-constraint.ts";
 import { isServing } from "../../../../model/networks/endpoint-assignments.ts";
 import { nameOf } from "../../../../model/object-name.ts";
@@ -43,7 +42,6 @@ export function planOneOff(
   const request = must(command.oneOff, "the request for a task");
   const service = resolve(view, "service", request.serviceId);
   const name = nameOf(service);
-  requireFeature(view, "one-off-tasks", `service ${name}`);
   if ((service.specVersion?.index ?? 0) !== request.specVersion) {
     throw new ClusterError("ABORTED", `service ${name} has just changed; run the command again`);
   }

@@ -4,7 +4,6 @@ import type { CheckHostsResponse } from "../../../../gen/skep/CheckHostsResponse
 import type { HostFindings } from "../../../../gen/skep/HostFindings.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { NodeRpc } from "../../../../manager/dispatcher/node-rpc.ts";
-import { hasFeature } from "../../../../model/features/features.ts";
 import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 
@@ -30,25 +29,18 @@ export function checkHosts(
   rpc: NodeRpc,
 ): CheckHostsResponse {
   const nodes = nodeIds.flatMap((nodeId) => view.get("node", nodeId) ?? []);
-  const isOld = ({ description }: Node) =>
-    description !== null && !hasFeature(description, "host-checks");
   const responses = rpc.poll(
     rpcOptions,
     id,
-    nodes.filter((node) => !isOld(node)).map((node) => [node, { id }]),
+    nodes.map((node) => [node, { id }]),
   );
   if (responses === undefined) return { isComplete: false, hosts: [] };
-  const polled = responses.map(({ node, report }) =>
+  const hosts = responses.map(({ node, report }) =>
     typeof report === "string"
       ? unexaminedHost(node, failures[report], `run "skep system doctor" on ${hostnameOf(node)}`)
       : { nodeId: node.id, findings: truncateFindings(report), unexamined: null },
   );
-  const old = nodes
-    .filter(isOld)
-    .map((node) =>
-      unexaminedHost(node, "it runs an older version of Skep", 'run "skep node upgrade"'),
-    );
-  return { isComplete: true, hosts: [...polled, ...old] };
+  return { isComplete: true, hosts };
 }
 
 function unexaminedHost({ id }: Node, reason: string, remedy: string): CheckedHost {

@@ -3,7 +3,6 @@ import { backupLabels, policyLabel } from "../../../../api/syntax/volume-labels.
 import { formatDuration } from "../../../../base/duration.ts";
 import { fewNames, lastOfEach } from "../../../../base/lists.ts";
 import type { ImageRisk } from "../../../../gen/skep/ImageRisk.ts";
-import type { Node } from "../../../../gen/skep/Node.ts";
 import type { Risk } from "../../../../gen/skep/Risk.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
@@ -17,11 +16,7 @@ import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import { taskOfSlot, volumeOfMount } from "../../../../model/volumes/task-volumes.ts";
 import { currentUsersOf, trackedVolumesOf } from "../../../../model/volumes/tracking.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import {
-  chooseTarget,
-  uncoveredMountBlocker,
-  versionBlocker,
-} from "../../data/auto-restore/choose-target.ts";
+import { chooseTarget, uncoveredMountBlocker } from "../../data/auto-restore/choose-target.ts";
 import { restoreGroupOf } from "../../data/auto-restore/coverage.ts";
 import { hostDataBlocker } from "../../data/auto-restore/host-path-blockers.ts";
 import { capabilityBlocker } from "../../data/volumes/blockers.ts";
@@ -81,8 +76,10 @@ export function placementRisks(view: StoreView, volume: Volume): Risk[] {
       quorum ? `the loss of node ${host} would leave the swarm without a leader` : "",
       quorum?.risk?.remedy ?? "",
     ],
-    [versionBlocker(node), 'run "skep node upgrade"'],
-    [backupToolBlocker(node), `then run "skep volume backup ${group[0]?.id}"`],
+    [
+      capabilityBlocker(node, "restic") || capabilityBlocker(node, "rsync"),
+      `then run "skep volume backup ${group[0]?.id}"`,
+    ],
     [
       uncoveredMountBlocker(view, group),
       `give that volume the same backup labels, or the label ${policyLabel}=cache if it may be lost`,
@@ -149,12 +146,6 @@ export function distinctRisks(risks: readonly Risk[]): Risk[] {
 function notRestored(group: readonly Volume[], reason: string, remedy: string): Risk {
   const subject = `${group.length === 1 ? "volume" : "volumes"} ${fewNames(group.map(({ id }) => id))}`;
   return { text: `${subject} would not be restored automatically, because ${reason}`, remedy };
-}
-
-function backupToolBlocker(node: Node): string {
-  return versionBlocker(node)
-    ? ""
-    : capabilityBlocker(node, "restic") || capabilityBlocker(node, "rsync");
 }
 
 // Until the nodes have reported on a new path, the scheduler accepts none of them.

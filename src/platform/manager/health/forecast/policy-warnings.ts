@@ -6,16 +6,15 @@ import type { Risk } from "../../../../gen/skep/Risk.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import type { WrittenService } from "../../../../manager/control/admission.ts";
-import { restorePolicyIn } from "../../../../model/backups/backup-labels.ts";
+import { restorePolicyIn, withoutStalePolicy } from "../../../../model/backups/backup-labels.ts";
 import { managedBackupLabelsOf } from "../../../../model/managed/labels.ts";
 import { nameOf } from "../../../../model/object-name.ts";
 import { constraintsAllow } from "../../../../model/volumes/allowed-nodes.ts";
 import { hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
 import { namedVolumesOf, taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
-import { currentUsersOf } from "../../../../model/volumes/tracking.ts";
+import { currentUsersOf, ownLabelsOf } from "../../../../model/volumes/tracking.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
-import { createdLabelsOf } from "../../data/auto-restore/created-policies.ts";
 import { placementBlocker } from "../../data/volumes/blockers.ts";
 import { usersToMoveAll } from "../../data/volumes/placement-group.ts";
 import { previewService } from "../../data/volumes/preview.ts";
@@ -55,7 +54,7 @@ function mentionsPolicy(view: StoreView, service: WrittenService): boolean {
   return [
     ...(task.spec?.container?.mounts ?? []).map(({ volume }) => volume?.labels ?? {}),
     ...namedVolumesOf(task).flatMap(({ name }) => [
-      createdLabelsOf(view, name),
+      withoutStalePolicy(ownLabelsOf(view, name)),
       ...view.volumesNamed(name).map(({ labels }) => labels),
     ]),
     ...(service.kept ? [managedBackupLabelsOf(service.spec)] : []),

@@ -1,8 +1,6 @@
 import { splitHostPort } from "../../../../base/ip.ts";
-import type { Node } from "../../../../gen/skep/Node.ts";
 import type { Peer } from "../../../../gen/skep/Peer.ts";
 import { defaultSwarmPort } from "../../../../model/defaults.ts";
-import { hasFeature } from "../../../../model/features/features.ts";
 import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 
@@ -27,7 +25,7 @@ export function ownAddressAdvice(
 }
 
 /** Advice for a node that is down while all connected managers have new addresses; otherwise "". */
-export function movedManagersAdvice(view: StoreView, node: Node): string {
+export function movedManagersAdvice(view: StoreView): string {
   const managers = [...view.all("node")].filter(
     ({ managerStatus, status }) => managerStatus !== null && status?.state !== "DOWN",
   );
@@ -36,10 +34,7 @@ export function movedManagersAdvice(view: StoreView, node: Node): string {
   const addresses = [first.description?.movedFrom ?? "", first.managerStatus?.addr ?? ""];
   if (addresses.includes("")) return "";
   const [from, to] = addresses.map(withoutDefaultPort);
-  const advice = hasFeature(node.description, "discovery")
-    ? `check it with "skep system doctor", and run "skep swarm reconnect ${to}" as root there`
-    : 'run the command of "skep swarm join-token worker" there, without leaving first';
-  return `. The address of manager ${hostnameOf(first)} has changed from ${from} to ${to}. If the node runs, ${advice}`;
+  return `. The address of manager ${hostnameOf(first)} has changed from ${from} to ${to}. If the node runs, check it with "skep system doctor", and run "skep swarm reconnect ${to}" as root there`;
 }
 
 function withoutDefaultPort(address: string): string {

@@ -32,7 +32,7 @@ export function nodeProblems(view: StoreView, node: Node): Problem[] {
     const advice = node.status.hostAnswers
       ? `; its host still answers, ${describeTaskReachability(view, node)}: run "systemctl restart skepd" there, and check that it reaches the managers' port, usually ${defaultSwarmPort}/tcp${jobAdvice}`
       : "";
-    return [problemOf(subject, "node-down", text + (movedManagersAdvice(view, node) || advice))];
+    return [problemOf(subject, "node-down", text + (movedManagersAdvice(view) || advice))];
   }
   const fault = diskFaultIn(shortagesOf(node));
   if (fault !== undefined) {

@@ -2,7 +2,6 @@ import type { Network } from "../../../../gen/skep/Network.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import { usesIngress } from "../../../../manager/allocator/allocate-service.ts";
 import { postponesRenewal, trustEpochOf } from "../../../../manager/encryption/tunnel-keys.ts";
-import { hasFeature } from "../../../../model/features/features.ts";
 import { mayStillRun } from "../../../../model/may-still-run.ts";
 import { isHiddenByNat } from "../../../../model/networks/behind-nat.ts";
 import { isEncrypted } from "../../../../model/networks/encrypted-network.ts";
@@ -34,8 +33,6 @@ export function tunnelProblems(view: StoreView): Problem[] {
     }
     if (node.status?.state !== "READY_NODE") return [];
     const { obstacle: blocker = "" } = node.description?.tunnelFaults ?? {};
-    if (encryptsAll(cluster.spec) && !hasFeature(node.description, "encryption"))
-      return problem(`node ${name} cannot use encrypted networks: upgrade Skep there`);
     if (blocker !== "") return problem(`node ${name} cannot use encrypted networks: ${blocker}`);
     return [];
   });

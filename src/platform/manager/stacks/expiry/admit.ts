@@ -5,7 +5,6 @@ import type { Service } from "../../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import type { StackExpiry } from "../../../../gen/skep/StackExpiry.ts";
 import { hasBackupSchedule } from "../../../../model/backups/backup-labels.ts";
-import { requireFeature } from "../../../../model/features/availability.ts";
 import { isReleaseInProgress, releasesOf, stackOfSpec } from "../../../../model/releases.ts";
 import { routesOf } from "../../../../model/routes/service-routes.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
@@ -43,7 +42,7 @@ export function admitExpiry(
   if (stored === undefined && servicesOfStack(tx, stack).length > 0)
     throw failedPrecondition(createdWithoutExpiry(stack));
   // `keptVolumes` survive the stack's removal. Clearing `at` makes the leader compute a new deadline.
-  const before = stored ?? { ...newExpiry(tx, stack), keptVolumes: earlierVolumes(tx, stack) };
+  const before = stored ?? { ...newExpiry(stack), keptVolumes: earlierVolumes(tx, stack) };
   const expiry = withSpecs(tx, { ...before, lifetimeMs, at: null }, specs);
   put(tx, expiry);
   return [
@@ -70,7 +69,7 @@ export function admitRemoval(tx: Transaction, stack: string): void {
 /** Begins `stack rm --volumes`. */
 export function requestStackRemoval(tx: Transaction, stack: string): void {
   if (stack === "") throw invalidArgument("the stack needs a name");
-  put(tx, { ...(tx.get("expiry", stack) ?? newExpiry(tx, stack)), isEnding: true });
+  put(tx, { ...(tx.get("expiry", stack) ?? newExpiry(stack)), isEnding: true });
 }
 
 /** Adds the specs' routed hosts and foreign volumes to the expiry, because cleanup runs after the specs are gone. */
@@ -94,8 +93,7 @@ export function servicesOfStack(view: StoreView, stack: string): Service[] {
   );
 }
 
-function newExpiry(view: StoreView, stack: string): StackExpiry {
-  requireFeature(view, "expiries", `stack ${stack}`);
+function newExpiry(stack: string): StackExpiry {
   return completeObject("expiry", { id: stack });
 }
 

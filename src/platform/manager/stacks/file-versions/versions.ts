@@ -7,7 +7,6 @@ import {
   type FileSpec,
   versionsOf,
 } from "../../../../manager/common/file-references.ts";
-import { requireFeature } from "../../../../model/features/availability.ts";
 import { nameOf } from "../../../../model/object-name.ts";
 import { toTimestamp } from "../../../../model/time.ts";
 import { validateConfigSpec } from "../../../../model/validate/config.ts";
@@ -88,12 +87,8 @@ function findVersion(view: StoreView, table: FileTable, spec: FileSpec): FileObj
   return versionsOf(view, table, nameOf(current)).find(hasContent);
 }
 
-/**
- * Marks the current version as superseded. Throws FAILED_PRECONDITION while a manager is too old, and INVALID_ARGUMENT
- * for a secret that the backup repository uses.
- */
+/** Marks the current version as superseded. Throws INVALID_ARGUMENT for a secret that the backup repository uses. */
 function supersede(tx: Transaction, table: FileTable, current: FileObject, nowMs: number): void {
-  requireFeature(tx, "file-versions", `${table} ${nameOf(current)}`);
   if (table === "secret") checkNotForRepository(tx, nameOf(current));
   tx.update(table, { ...current, superseded: toTimestamp(nowMs) });
 }

@@ -2,7 +2,7 @@ import { addressOf } from "../../../../base/ip.ts";
 import { groupBy } from "../../../../base/lists.ts";
 import type { EndpointAssignment } from "../../../../gen/skep/EndpointAssignment.ts";
 import type { RouteAssignment } from "../../../../gen/skep/RouteAssignment.ts";
-import { unmaskRoute } from "../../../../model/routes/older-versions/masks.ts";
+import { unmaskRoute } from "../../../../model/routes/route-mask.ts";
 import { rankRoutes } from "../../../../model/routes/route-precedence.ts";
 import { defaultWeight, portOnTask } from "../../../../model/routes/service-routes.ts";
 import type { UsableSet } from "../../../../worker/paths/usable-set.ts";

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../../src/base/assert.ts";
 import type { AgreedTimeInput } from "../../../../../src/gen/skep/AgreedTime.ts";
-import { featureNames } from "../../../../../src/model/features/features.ts";
 import { toTimestamp } from "../../../../../src/model/time.ts";
 import { ensureSiteCa } from "../../../../../src/platform/manager/certificates/site-ca.ts";
 import { planReset, writeReset } from "../../../../../src/platform/manager/clocks/plan-reset.ts";
@@ -15,10 +14,10 @@ const leaderMs = Date.UTC(2026, 2, 1);
 const aheadMs = 400 * dayMs;
 const clocks = { leaderMs, clusterMs: leaderMs + aheadMs };
 
-function storeWith(given: AgreedTimeInput, features: readonly string[] = featureNames) {
+function storeWith(given: AgreedTimeInput) {
   const { store, seed } = createMemoryStore();
   const agreedTime = { at: toTimestamp(leaderMs), clusterAheadMs: aheadMs, ...given };
-  const description = { hostname: "host1", features: [...features] };
+  const description = { hostname: "host1" };
   seed("cluster", aCluster({ agreedTime }));
   seed("node", aNode({ role: "MANAGER", description }), aNode({ id: "worker" }));
   seed(
@@ -45,10 +44,6 @@ table(
       [{ wrongClocks: [{ nodeId: "node1", aheadMs }] }],
       refused(/manager host1 is ahead/),
     ],
-    "waits for an older manager": [
-      [{}, featureNames.filter((name) => name !== "clock-reset")],
-      refused(/manager host1 runs a version of Skep without/),
-    ],
     "waits for a majority": [[{ at: toTimestamp(leaderMs - dayMs) }], refused(/not confirmed/)],
     "does not follow a leader that is behind": [
       [{ at: toTimestamp(leaderMs + dayMs), clusterAheadMs: aheadMs - dayMs }],
@@ -58,12 +53,12 @@ table(
 );
 
 describe("the entry of a clock reset", () => {
-  it("ends the problem, keeps older managers out, and replaces what cannot be set back", () => {
+  it("ends the problem, and replaces what cannot be set back", () => {
     const tx = storeWith({}).begin();
     const before = ensureSiteCa(tx, clocks.clusterMs);
     writeReset(tx, planReset(tx, clocks).plan);
-    const { features, siteCa } = must(tx.cluster(), "the cluster");
-    assert.deepEqual([features, swarmClockProblems(tx)], [["clock-reset"], []]);
+    const { siteCa } = must(tx.cluster(), "the cluster");
+    assert.deepEqual(swarmClockProblems(tx), []);
     assert.notEqual(siteCa?.certificate, before.certificate);
     assert.deepEqual(
       [tx.get("expiry", "wrong")?.at, !tx.get("expiry", "right")?.at],

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { must } from "../../../../../src/base/assert.ts";
 import type { NetworkInput } from "../../../../../src/gen/skep/Network.ts";
 import type { Node } from "../../../../../src/gen/skep/Node.ts";
 import type { ServiceSpecInput } from "../../../../../src/gen/skep/ServiceSpec.ts";
@@ -11,7 +10,6 @@ import { checkSubnetsFree } from "../../../../../src/manager/control/check-subne
 import { boundPortWarnings } from "../../../../../src/manager/control/published-ports.ts";
 import { removeFile } from "../../../../../src/manager/control/secrets-and-configs.ts";
 import { aliasesOfServices } from "../../../../../src/manager/dispatcher/service-names.ts";
-import { admitNetwork } from "../../../../../src/manager/features/admit.ts";
 import { admissions } from "../../../../../src/platform/manager/control/admissions.ts";
 import { dryRun } from "../../../../../src/platform/manager/control/dry-run.ts";
 import { volumeMethods } from "../../../../../src/platform/manager/control/volumes.ts";
@@ -73,22 +71,6 @@ table(
 );
 
 table(
-  "an old worker",
-  (ingress: boolean) =>
-    admitNetwork(
-      stateWith({ node: [aNode()] }),
-      must(
-        aNetwork({ spec: { ingress, driver: { options: { encrypted: "" } } } }).spec,
-        "the spec",
-      ),
-    ),
-  {
-    "prevents an encrypted ingress network": [true, refused(/host1/)],
-    "prevents no other": [false, accepted],
-  },
-);
-
-table(
   "a port with an address",
   (other: Node) =>
     boundPortWarnings(
@@ -96,7 +78,6 @@ table(
       aServiceSpec({ endpoint: { ports: [{ publishedPort: 80, hostIp: "10.0.0.2" }] } }),
     ),
   {
-    "warns of an old node": [aNode(), having([/stay closed on host1/])],
     "does not warn of one that has never connected": [aNode({ description: null }), []],
   },
 );

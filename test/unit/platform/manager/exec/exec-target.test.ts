@@ -4,7 +4,6 @@ import { resolveExecTarget } from "../../../../../src/platform/manager/exec/exec
 import { aTask } from "../../../../support/fakes/builders.ts";
 import {
   aHolder,
-  aHost,
   aVolume,
   down,
   type State,
@@ -12,7 +11,6 @@ import {
 } from "../../../../support/fakes/states.ts";
 import { type Parts, partOf, refused, table } from "../../../../support/tables.ts";
 
-const old = { node: [aHost(1, { features: ["routes"] })] };
 const ended = { task: [aTask({ status: { state: "FAILED" } })] };
 
 table(
@@ -23,11 +21,9 @@ table(
       partOf({ taskId: "task1", ...command }),
     ).nodeId,
   {
-    "is that of its task, however old": [[{}, old], "node1"],
+    "is that of its task": [[{}], "node1"],
     "is none if the task has ended": [[{}, ended], refused(/is not running/)],
     "is that of a one-off task in any state": [[{ oneOff: {} }, ended], "node1"],
-    "must be able to forward": [[{ forwardPort: 80 }, old], refused(/host1/)],
-    "must be able to debug": [[{ debug: {} }, old], refused(/host1/)],
     "is the one that a build names": [[{ build: { nodeId: "host2" } }], "node2"],
   },
 );

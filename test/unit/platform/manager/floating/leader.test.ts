@@ -20,7 +20,6 @@ const down: Given = { status: { state: "DOWN" } };
 const answering: Given = { status: { state: "DOWN", hostAnswers: true }, contact: "disconnected" };
 const noProxy = described({ proxy: { problems: ["HAProxy is missing"] } });
 const noLink = described({ floating: { reports: [{ ip, obstacle: "no link" }] } });
-const old = described({ features: ["routes"], floating: null });
 
 /** The address is on node a. */
 function storeOf(nodes: Record<string, Given>, hook = "") {
@@ -60,14 +59,12 @@ describe("a floating address", () => {
     ["its node is drained", drained, {}, "moves"],
     ["its node shuts down", described({ shuttingDown: true }), drained, "moves"],
     ["its node has lost the link", noLink, {}, "moves"],
-    ["its node was downgraded", old, {}, "moves"],
     ["its proxy fails", noProxy, drained, "moves"],
     ["its proxy lacks a port", described({ proxy: { ports: [80] } }), {}, "moves"],
     ["both proxies fail", noProxy, noProxy, "stays"],
     ["the other proxy fails", drained, noProxy, "stays"],
     ["the other proxy has not started", drained, described({ proxy: null }), "stays"],
     ["the other daemon is stopped", drained, { contact: "disconnected" }, "stays"],
-    ["the other node is too old", drained, old, "stays"],
   ];
   for (const [name, a, b, want] of rows) {
     it(`${want} when ${name}`, () => {
@@ -141,10 +138,9 @@ describe("a floating address", () => {
     }
   });
 
-  it("is refused if a host that is switched off has it, or a manager is too old", () => {
+  it("is refused if a host that is switched off has it", () => {
     const owner = { ...down, ...described({ addresses: { ips: ["192.0.2.7"] } }) };
     assert.throws(() => add("192.0.2.7", owner), /node b has it/);
-    assert.throws(() => add("192.0.2.7", { ...old, role: "MANAGER" }), /manager b .* 0\.4\.0/);
   });
 
   it("is not changed when it is added again", () => {

@@ -44,10 +44,6 @@ table(
       [],
     ],
     "spare a project, whose data is kept": [[ofProject], []],
-    "name a node that is too old to keep it": [
-      [ofProject, [aHost(1, { images, features: [] })]],
-      having([/host1.*upgrade Skep/]),
-    ],
     "pass over a node that has not reported": [
       [ofProject, [aHost(2, { images }), aNode({ description: null })]],
       [],

@@ -100,7 +100,11 @@ describe("the check of a new address", () => {
     "waits for one that has yet to find the new leader": [unknown, "disconnected", 10_000],
     "does not wait for a silent host": [unknown, "silent", 0],
     "does not wait for a node that is down": [aHost(1, {}, down), "disconnected", 0],
-    "does not wait for an old version": [aNode(), "connected", 0],
+    "does not wait for a node without a description": [
+      aNode({ description: null }),
+      "connected",
+      0,
+    ],
   };
 
   for (const [name, [node, contact, waitMs]] of Object.entries(rows)) {

@@ -17,7 +17,9 @@ import {
 import { accepted, having, partOf, refused, table } from "../../../../support/tables.ts";
 
 const files = { secret: [aFile("users", "ann:word")], config: [aFile("page", "<p>Sorry</p>")] };
-const old = (given: NodeInput = {}) => ({ node: [aHost(1, { features: ["routes"] }, given)] });
+const broken = (given: NodeInput) => ({
+  node: [aHost(1, { proxy: { problems: ["broken"] } }, given)],
+});
 const routed = (...given: Parameters<typeof aRoutedService>) => ({
   service: [aRoutedService(...given)],
 });
@@ -37,24 +39,12 @@ table(
     "name none that is missing": [["a.test:80,login=x"], refused(/no such secret/)],
     "may do so in a dry run": [["a.test:80,login=x", {}, true], accepted],
     "may stay as they are": [["a.test:80,login=x", routed("web", "a.test:80,login=x")], accepted],
-    "need recent proxies": [[there, old()], refused(/host1/)],
-    "ignore one that is down": [[there, old(down)], accepted],
-    "ignore it if the service had options": [
-      [there, { ...old(), ...routed("web", back) }],
-      accepted,
-    ],
     "close no loop": [[there, routed("other", back)], refused(/b\.test/)],
     "ignore a removed service": [[there, routed("other", back, { pendingDelete: true })], accepted],
     "ignore the loop of others": [
       ["c.test:80,hsts", routed("other", `${there};${back}`)],
       accepted,
     ],
-    "need recent proxies to compress": [["a.test:80,compress", old()], refused(/host1/)],
-    "ignore an old proxy if the service did compress": [
-      ["a.test:80,compress", { ...old(), ...routed("web", "b.test:80,compress") }],
-      accepted,
-    ],
-    "ignore a node without a proxy": [[there, { node: [aHost(1, { features: [] })] }], accepted],
   },
 );
 
@@ -84,7 +74,7 @@ table(
       ["a.test:80;b.test:80", closed("a.test")],
       having({
         extras: { maintenance: [{ host: "a.test" }] },
-        routes: [{ allowed: { length: 1 } }, { allowed: [] }],
+        routes: [{ allowed: [] }, { allowed: [] }],
       }),
     ],
   },
@@ -119,29 +109,24 @@ const selecting = {
 
 table(
   "the warnings about proxies",
-  (given: State) => proxyWarnings(stateWith({ ...old(), ...given })).join(),
+  (given: State) => proxyWarnings(stateWith({ node: [aHost(1)], ...given })).join(),
   {
-    "name options that a node ignores": [routed("web", there), /^routes on host1: .* ignores hsts/],
-    "name maintenance": [closed("a.test"), /maintenance/],
-    "name bounds": [routed("web", "a.test:80,slow=1s"), /slow=/],
-    "leave out a node that is down": [{ ...old(down), ...closed("a.test") }, ""],
+    "leave out a node that is down": [broken(down), ""],
     "say that no node has the label for routes": [selecting, /^no node serves routes/],
     "do not say so if one has": [
-      { ...selecting, ...old({ spec: { annotations: { labels: { edge: "true" } } } }) },
+      {
+        ...selecting,
+        node: [aHost(1, {}, { spec: { annotations: { labels: { edge: "true" } } } })],
+      },
       "",
     ],
     "count many nodes": [
       { node: [1, 2, 3, 4, 5, 6].map((n) => aHost(n, { proxy: { problems: ["broken"] } })) },
       /host5 and 1 more: broken$/,
     ],
-    "name compression": [routed("web", "a.test:80,compress"), /ignores rate and compress/],
-    "spare a recent node": [
+    "spare a node without problems": [
       { node: [aHost(1)], ...routed("web", "a.test:80,hsts,compress,slow=1s") },
       "",
-    ],
-    "are only one for a node without routes": [
-      { node: [aHost(1, { features: [], hostname: "" })], ...routed("web", there) },
-      /^routes on node1: [^,]* has no routes: upgrade it$/,
     ],
   },
 );

@@ -3,7 +3,6 @@ import { readLogins } from "../../../../../src/api/syntax/routes/route-files.ts"
 import { parseRoutes } from "../../../../../src/api/syntax/routes/route-text.ts";
 import { stackLabel } from "../../../../../src/api/syntax/stack-label.ts";
 import { must } from "../../../../../src/base/assert.ts";
-import { unmaskRoute } from "../../../../../src/model/routes/older-versions/masks.ts";
 import { redirectLoops } from "../../../../../src/model/routes/redirect-loops.ts";
 import { listRoutes } from "../../../../../src/platform/manager/routes/list-routes.ts";
 import { routeAssignment } from "../../../../../src/platform/manager/routes/route-extras.ts";
@@ -11,7 +10,7 @@ import { withExtras } from "../../../../../src/platform/worker/proxy/plans/route
 import { Deployer } from "../../../../../src/rest/access/stack/deployer.ts";
 import { stackWrites } from "../../../../../src/rest/access/stack/stack-writes.ts";
 import { CertificateLeader } from "../../../../support/certificates/certificate-leader.ts";
-import { aNode, aService, aServiceSpec } from "../../../../support/fakes/builders.ts";
+import { aService, aServiceSpec } from "../../../../support/fakes/builders.ts";
 
 describe("redirects", () => {
   const rows = [
@@ -114,43 +113,12 @@ describe("the leader with options of routes", () => {
     assert.equal(inMaintenance(), 0);
   });
 
-  it("refuses an option while a proxy is too old for it", async () => {
-    const description = { hostname: "old", features: ["routes"] };
-    leader.memory.seed(
-      "node",
-      aNode({ role: "WORKER", spec: { desiredRole: "WORKER" }, description }),
-    );
-    await assert.rejects(
-      as().createService({ spec: specOf("a.test:80,hsts") }),
-      /node old .* upgrade it to 0.4.0/,
-    );
-  });
-
-  it("refuses limits beside a proxy of 0.4.0, and closes a route with deny on one that joins later", async () => {
-    const description = { hostname: "old", features: ["routes", "route-options"] };
-    leader.memory.seed(
-      "node",
-      aNode({ role: "WORKER", spec: { desiredRole: "WORKER" }, description }),
-    );
-    for (const option of ["deny=::1", "rate=1/s", "compress"]) {
-      await assert.rejects(
-        as().createService({ spec: specOf(`a.test:80,${option}`) }),
-        /node old .* upgrade it to 0.5.0/,
-      );
-    }
+  it("sends a route with deny with its own allowlist", () => {
     const service = aService({ spec: specOf("a.test:80,allow=10.0.0.0/8,deny=10.0.0.1") });
     leader.memory.seed("service", service);
     const view = leader.memory.store.view();
     const route = must(routeAssignment(view, service)?.routes[0], "the route");
-    const nobody = ["255.255.255.255/32"];
-    assert.deepEqual(
-      [route.allowed, route.mask?.allowed, unmaskRoute(route).allowed],
-      [nobody, nobody, ["10.0.0.0/8"]],
-    );
-    assert.match(
-      listRoutes(view, 0).warnings.join(),
-      /on old: .*403 to all clients of a route with deny/,
-    );
+    assert.deepEqual([route.allowed, route.mask], [["10.0.0.0/8"], undefined]);
   });
 
   it("admits nobody if the secret of a login is missing, and says so", () => {

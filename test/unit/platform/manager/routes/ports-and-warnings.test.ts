@@ -6,7 +6,7 @@ import { listRoutes } from "../../../../../src/platform/manager/routes/list-rout
 import { routesConcerned } from "../../../../../src/platform/manager/routes/route-extras.ts";
 import { routeWarnings } from "../../../../../src/platform/manager/routes/route-warnings.ts";
 import type { StoreEvent } from "../../../../../src/store/objects.ts";
-import { aCluster, aNode, aServiceSpec, aTask } from "../../../../support/fakes/builders.ts";
+import { aNode, aServiceSpec, aTask } from "../../../../support/fakes/builders.ts";
 import {
   aFile,
   aHost,
@@ -110,20 +110,6 @@ table(
       [],
     ],
     "pass over a node that has not reported": [[{}, { node: [aNode({ description: null })] }], []],
-    "name a node that ignores the settings": [
-      [
-        {},
-        {
-          node: [aHost(1, { features: ["routes"] })],
-          cluster: [
-            aCluster({
-              spec: { annotations: { labels: { "skep.routes.trusted-proxies": "10.0.0.0/24" } } },
-            }),
-          ],
-        },
-      ],
-      having([/^routes on host1: .*ignores --route-trusted-proxies/]),
-    ],
     "do not name the service itself": [[{}, { service: [aRoutedService("web", "a.test:80")] }], []],
   },
 );

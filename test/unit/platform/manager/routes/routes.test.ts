@@ -34,7 +34,7 @@ const nodeOf = (id: string, problems: string[] = [], labels = {}): NodeInput => 
   spec: { annotations: { labels } },
   description: { hostname: id, features: ["routes"], proxy: { ports: [80], problems } },
 });
-const oldNode = { id: "old", description: { hostname: "old", features: ["volumes"] } };
+const joining = { id: "joining", description: null };
 
 describe("the claim to a host name", () => {
   const moving = {
@@ -118,18 +118,18 @@ describe("the order of a service with a route", () => {
 });
 
 describe("the assignments for a proxy", () => {
-  const nodes = [nodeOf("edge", [], { edge: "1" }), nodeOf("inner"), oldNode];
+  const nodes = [nodeOf("edge", [], { edge: "1" }), nodeOf("inner"), joining];
   const all = ["certificate", "route", "proxy"];
   for (const [name, services, selector, want] of [
-    ["go to all nodes that have the feature", [shop], "", { edge: all, inner: all, old: [] }],
-    ["go only to nodes with the label", [shop], "edge", { edge: all, inner: [], old: [] }],
+    ["go to all nodes that have a description", [shop], "", { edge: all, inner: all, joining: [] }],
+    ["go only to nodes with the label", [shop], "edge", { edge: all, inner: [], joining: [] }],
     [
       "go to no node whose label has another value",
       [shop],
       "edge=2",
-      { edge: [], inner: [], old: [] },
+      { edge: [], inner: [], joining: [] },
     ],
-    ["go to no node without a route", [], "", { edge: [], inner: [], old: [] }],
+    ["go to no node without a route", [], "", { edge: [], inner: [], joining: [] }],
   ] as const) {
     it(name, () => {
       const view = viewOf([...services], nodes, { "skep.routes.nodes": selector });
@@ -145,15 +145,12 @@ describe("the assignments for a proxy", () => {
 });
 
 describe("what users are told of routes", () => {
-  it("names the nodes with each problem, and those that are too old", () => {
+  it("names the nodes with each problem", () => {
     const view = viewOf(
       [shop],
-      [nodeOf("a", ["broken"]), nodeOf("b", ["broken"]), nodeOf("c"), oldNode],
+      [nodeOf("a", ["broken"]), nodeOf("b", ["broken"]), nodeOf("c"), joining],
     );
-    assert.deepEqual(listRoutes(view, 0).warnings, [
-      "routes on a, b: broken",
-      "routes on old: this version of Skep has no routes: upgrade it",
-    ]);
+    assert.deepEqual(listRoutes(view, 0).warnings, ["routes on a, b: broken"]);
   });
 
   it("says which of two services gets a route", () => {

@@ -3,7 +3,6 @@ import type { Verification } from "../../../../../gen/skep/Verification.ts";
 import type { VerifyRun } from "../../../../../gen/skep/VerifyRun.ts";
 import type { VerifyVolumeRequest } from "../../../../../gen/skep/VerifyVolumeRequest.ts";
 import type { Volume } from "../../../../../gen/skep/Volume.ts";
-import { features, hasFeature } from "../../../../../model/features/features.ts";
 import { toTimestamp } from "../../../../../model/time.ts";
 import { inventoryOf } from "../../../../../model/volumes/copies.ts";
 import type { StoreView, Transaction } from "../../../../../store/store-view.ts";
@@ -65,10 +64,7 @@ export function withVerifyResult(
 function verifyBlocker(view: StoreView, volume: Volume, { nodeId }: VerifyRun): string {
   const blocker = backupBlocker(view, volume);
   if (blocker !== undefined) return blocker.reason;
-  if (volume.home?.nodeId !== nodeId) return "it has moved to another node: try again";
-  return hasFeature(view.get("node", nodeId)?.description ?? null, "restores")
-    ? ""
-    : `node ${volume.home.hostname} must be upgraded to Skep ${features.restores.since} or later first`;
+  return volume.home?.nodeId === nodeId ? "" : "it has moved to another node: try again";
 }
 
 function withVerification(volume: Volume, change: Partial<Verification>): Volume {

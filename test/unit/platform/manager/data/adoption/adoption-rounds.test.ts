@@ -47,10 +47,6 @@ table(
       [[aNode({ id: "node2", description: null })]],
       having({ asked: ["node1", "node2"] }),
     ],
-    "asks no older node": [
-      [[aHost(2)]],
-      having({ asked: ["node1"], reports: [{}, { error: /upgrade it$/ }] }),
-    ],
     "tells of a node that is down": [
       [[withDocker(2, down)]],
       having({ reports: [{}, { error: /^it is down/ }] }),

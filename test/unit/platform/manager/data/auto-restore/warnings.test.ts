@@ -1,10 +1,8 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../../../src/base/assert.ts";
 import type { MountInput } from "../../../../../../src/gen/skep/Mount.ts";
-import type { Node } from "../../../../../../src/gen/skep/Node.ts";
 import type { PathKind } from "../../../../../../src/gen/skep/PathKind.ts";
 import type { ServiceSpecInput } from "../../../../../../src/gen/skep/ServiceSpec.ts";
-import { featureRecorder } from "../../../../../../src/manager/features/record-features.ts";
 import { watchedPaths } from "../../../../../../src/model/host-paths/pinning.ts";
 import { toTimestamp } from "../../../../../../src/model/time.ts";
 import { restorePolicyOf } from "../../../../../../src/platform/manager/data/auto-restore/coverage.ts";
@@ -54,11 +52,6 @@ describe("a restore policy, before any host is lost", () => {
           : { ...node, role: "WORKER", managerStatus: null },
       );
     }
-  };
-  const asOlderVersion = (node: Node): Node => {
-    const description = must(node.description, "the description");
-    const features = description.features.filter((name) => name !== "automatic-restores");
-    return { ...node, description: { ...description, features } };
   };
   const reportPath = async (path: string, kindOn: (id: string) => PathKind) => {
     for (const id of all) {
@@ -209,13 +202,6 @@ describe("a restore policy, before any host is lost", () => {
     assert.match(check("n1").loss, /services with restore-after stop \(db\)/);
   });
 
-  it("is warned of on a worker with an older version", async () => {
-    await setManagers(["n1"]);
-    await cluster.changeNode("n2", asOlderVersion);
-    await cluster.addCopy("n2", "data");
-    assert.match(await deploy(spec()), /because node n2 must be upgraded/);
-  });
-
   const paths: Record<string, [ServiceSpecInput, home: PathKind, others: PathKind, want: RegExp]> =
     {
       "is refused for written local files": [
@@ -264,21 +250,10 @@ describe("a restore policy, before any host is lost", () => {
     assert.equal(backupCommandFor(cluster.view, running, homeId()).backup?.keep, "");
   });
 
-  it("comes from `volume create`, and needs its feature on all managers", async () => {
+  it("comes from `volume create`", async () => {
     await cluster.addCopy("n1", "data", { labels: policy });
-    await cluster.changeNode("n3", asOlderVersion);
-    await assert.rejects(
-      deploy(withLabels({})),
-      /volume data: manager n3 runs a version of Skep without restore-after/,
-    );
-    await setManagers(["n1", "n2"]);
     await deploy(withLabels({}));
     assert.equal(restorePolicyOf(cluster.view, volume())?.restoreAfterMs, 600_000);
-    await cluster.memory.store.update((tx) => {
-      const context = { nowMs: 0, newId: () => "" };
-      for (const change of featureRecorder.reconcile(tx, "features", context).changes) change(tx);
-    });
-    assert.ok(cluster.view.cluster()?.features.includes("automatic-restores"));
     await deploy(withLabels({ "skep.backup.restore-after": "off" }));
     assert.equal(restorePolicyOf(cluster.view, volume()), undefined);
   });

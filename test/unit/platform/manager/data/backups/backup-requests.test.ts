@@ -115,10 +115,6 @@ table(
       refused(/backup b is being verified/),
     ],
     "needs a repository": [noRepository, refused(/repository/)],
-    "needs a recent node": [
-      { node: [aHost(1, { volumes: { ...volumes }, features: ["routes"] })] },
-      refused(/must be upgraded/),
-    ],
   },
 );
 

@@ -199,14 +199,6 @@ table(
       [{ run, result: { snapshotId: "s" }, verification: { fault: "differs" } }, aHolder(1)],
       having({ backup: { parentSnapshotId: "" } }),
     ],
-    "lets none expire on an older node": [
-      [{ run }, aHost(1, { features: [] })],
-      having({ backup: { keep: "" } }),
-    ],
-    "lets none expire on a node that trusts an incomplete list": [
-      [{ run }, aHost(1, { features: ["agreed-time"] })],
-      having({ backup: { keep: "" } }),
-    ],
     "lets none expire during a verification": [
       [{ run, verification }, aHolder(1)],
       having({ backup: { keep: "" } }),
@@ -262,20 +254,19 @@ table(
   },
 );
 
-const older = aHost(3, { features: [], volumes: { freeBytes: 2 ** 31 } });
+const roomy = aHost(3, { volumes: { freeBytes: 2 ** 31 } });
 
 table(
   "a removed volume is restored",
-  ([node, isFromOther]: [Node[], boolean]) =>
+  (node: Node[]) =>
     restoreTarget(
       stateWithData({ node }),
       aVolumeNamed("log", { home: null }),
-      { kind: "TRANSFER_RESTORE", diskBytes: 1, isOtherVolumesBackup: isFromOther },
+      { kind: "TRANSFER_RESTORE", diskBytes: 1 },
       undefined,
     ).id,
   {
-    "on the node with the fewest volumes": [[[aHolder(1), aHolder(2, [])], false], "node2"],
-    "then on that with most room": [[[aHolder(2, []), older], false], "node3"],
-    "on no older node from another volume's backup": [[[aHolder(2, []), older], true], "node2"],
+    "on the node with the fewest volumes": [[aHolder(1), aHolder(2, [])], "node2"],
+    "then on that with most room": [[aHolder(2, []), roomy], "node3"],
   },
 );

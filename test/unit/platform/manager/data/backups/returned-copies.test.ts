@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../../../src/base/assert.ts";
-import type { ExecCommand } from "../../../../../../src/gen/skep/ExecCommand.ts";
 import type { MountInput } from "../../../../../../src/gen/skep/Mount.ts";
 import { confirmedMs } from "../../../../../../src/model/agreed-time.ts";
 import { toTimestamp } from "../../../../../../src/model/time.ts";
@@ -10,7 +9,6 @@ import {
   oldCopyRetentionMs,
   refreshVolume,
 } from "../../../../../../src/platform/manager/data/volumes/refresh-volume.ts";
-import { resolveExecTarget } from "../../../../../../src/platform/manager/exec/exec-target.ts";
 import { replacedCopyProblems } from "../../../../../../src/platform/manager/health/problems/returned-copies.ts";
 import { aCluster } from "../../../../../support/fakes/builders.ts";
 import {
@@ -99,24 +97,6 @@ describe("in a swarm with a repository", () => {
     await cluster.settle(20_000);
     const record = volume().replaced.find((copy) => copy.copyId === copyId);
     assert.equal(record?.failoverKind, "TRANSFER_RESTORE");
-  });
-
-  it("a copy on a node of an older version is refused to readers", async () => {
-    const { nodeId, copyId } = await replace({ isNodeDown: true });
-    await cluster.changeNode(nodeId, (node) => ({
-      ...node,
-      description: {
-        ...must(node.description, "the description"),
-        features: ["volumes", "relays"],
-      },
-    }));
-    const volumeFiles = { volume: "data", action: "read", path: "/", chosenCopy: copyId };
-    assert.throws(
-      () => resolveExecTarget(cluster.view, { volumeFiles } as ExecCommand),
-      /upgrade it to/,
-    );
-    const request = { ref: "data", copy: copyId, into: "second", node: "", alone: false };
-    await assert.rejects(cluster.control.cloneCopy(request), /must be upgraded/);
   });
 
   const use = (node: string, copy = "") =>

@@ -139,10 +139,6 @@ table(
   {
     "is certain for a new volume": [[[db(["rows"])]], copied],
     "is uncertain for a volume with files": [[[db(["data"])]], ifEmpty],
-    "is uncertain beside an older node": [
-      [[db(["rows"])], beside(aHost(2, { features: [] }))],
-      ifEmpty,
-    ],
     "races with a second replica": [[[db(["rows"], scaledTo(2))]], ifFirst],
     "is certain with a volume for each slot": [[[db(["rows{{.Task.Slot}}"], scaledTo(2))]], copied],
     "is certain beside a writer that brings no data": [

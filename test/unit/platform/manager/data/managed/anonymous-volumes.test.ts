@@ -74,10 +74,6 @@ table(
       [unnamed, [{ ...away, kept: keeping("other") }], atHome],
       isReplaced,
     ],
-    "spares a task on an older node": [
-      [unnamed, [away], { ...atHome, node: [aHost(2, { features: [] })] }],
-      having({ tasks: [] }),
-    ],
     "is not kept for a removed slot": [[unnamed, [], both], serviceKeeps(keeping(anonymous))],
     "is kept while that has a task": [
       [unnamed, [{ slot: 2 }], both],
@@ -129,11 +125,6 @@ table(
       [],
     ],
     "although its previous spec names the old one": [[returning], ["data"]],
-    "but then not with an older node": [[returning, { node: [aHost(1, { features: [] })] }], []],
-    "not with an older manager": [
-      [declaringService, { node: [aHost(1, { features: [] }, { role: "MANAGER" })] }],
-      [],
-    ],
   },
 );
 

@@ -12,7 +12,7 @@ import type { TaskInput } from "../../../../../../src/gen/skep/Task.ts";
 import { planManagedVolumes } from "../../../../../../src/platform/manager/data/managed/plan-managed.ts";
 import { withSharedFiles } from "../../../../../../src/platform/manager/data/managed/shared-files.ts";
 import { messageCodec } from "../../../../../../src/rpc/load-proto.ts";
-import { aHolder, aHost, type State, stateWith } from "../../../../../support/fakes/states.ts";
+import { aHolder, type State, stateWith } from "../../../../../support/fakes/states.ts";
 import { table } from "../../../../../support/tables.ts";
 import { aMounter, aTaskOf, aVolumeNamed, composed } from "../volumes/mounting-services.ts";
 
@@ -52,10 +52,6 @@ table(
     ],
     "are none for removed services with data": [
       [[a, b], written(ofA, `${ofB}-2`)],
-      ["", ""],
-    ],
-    "are none beside an older node": [
-      [[a, b], { node: [aHost(1, { features: ["volumes"] })] }],
       ["", ""],
     ],
     "give a new service the copy with data": [

@@ -234,7 +234,7 @@ table("an empty copy on node2", replacing("TRANSFER_EMPTY"), {
   "needs no restic": [[{}, without], accepted],
   "needs a node that reports volumes": [
     [{}, { node: [aHolder(1), aHost(2)] }],
-    refused(/must be upgraded/),
+    refused(/has not reported its volumes/),
   ],
 });
 

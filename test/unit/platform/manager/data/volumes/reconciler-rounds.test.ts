@@ -6,7 +6,6 @@ import type { Transaction } from "../../../../../../src/store/store-view.ts";
 import { aCluster } from "../../../../../support/fakes/builders.ts";
 import {
   aHolder,
-  aHost,
   aVolume,
   type State,
   stateWith,
@@ -128,10 +127,6 @@ table(
     "begins a move in a drain": [
       [{}, onDrained],
       having({ data: { transfer: { toNodeId: "node2" } } }),
-    ],
-    "does not with an older manager": [
-      [{}, { node: [...onDrained.node, aHost(3, { features: [] }, { role: "MANAGER" })] }],
-      idle,
     ],
     "does not while its companion has a transfer": [
       [{}, withLog({ transfer: aMove }, onDrained)],

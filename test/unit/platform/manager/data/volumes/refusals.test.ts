@@ -134,7 +134,10 @@ table(
       refused(/choose the valid one/),
     ],
     "needs data": [{ ...changed({ home: null }), node: [aHolder(2, [])] }, refused(/no data yet/)],
-    "needs a recent target": [target(aHost(2)), refused(/must be upgraded/)],
+    "needs a target that reports volumes": [
+      target(aHost(2)),
+      refused(/has not reported its volumes/),
+    ],
     "does not hide a device": [
       target(aHolder(2, [{ state: "COPY_EXTERNAL" }])),
       refused(/device or plugin/),

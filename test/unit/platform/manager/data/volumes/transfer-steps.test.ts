@@ -79,9 +79,9 @@ table(
       stops(),
     ],
     "waits for its target to reconnect": [[to(target(reconnecting))], waits],
-    "fails if that was downgraded": [
+    "fails if that reports no volumes": [
       [to(aHost(2, {}, reconnecting))],
-      fails(/host2 must be upgraded/),
+      fails(/host2 has not reported its volumes/),
     ],
     "fails if that was removed": [[{ node: [aHolder(1)] }], fails(/target was removed/)],
     "fails if that shuts down": [[to(aHost(2, { shuttingDown: true }))], fails(/host2 went down/)],
@@ -153,9 +153,9 @@ table(
       stays(""),
     ],
     "waits for its copy to be reported": [[{ home: homeOn(1, "") }], stays("")],
-    "says that its node is too old to report it": [
+    "says that its node has not reported it": [
       [{ home: homeOn(1, "") }, { node: [aHost(1, {}, drained), ...free] }],
-      stays(/host1 must be upgraded/),
+      stays(/host1 has not reported its volumes/),
     ],
     "says nothing of a first failure": [[failedNow(1)], stays("")],
     "tells of a second one": [[failedNow(2)], stays(/failed 2 times .*: full$/)],

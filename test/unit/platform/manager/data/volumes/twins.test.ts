@@ -54,18 +54,9 @@ describe("a service that was pinned to another node than the data", () => {
     });
   }
 
-  it("is known to the other nodes, if their version can use that", async () => {
+  it("is known to the other nodes", async () => {
     await cluster.deploy("db", mounting(false, ["node.id==n1"]));
-    await cluster.changeNode("n3", ({ description, ...node }) => ({
-      ...node,
-      description: description && { ...description, features: ["volumes"] },
-    }));
-    const [home, other, older] = ["n1", "n2", "n3"].map((id) =>
-      assignmentFor(cluster.view, "data", id),
-    );
-    assert.deepEqual(
-      [home?.homeElsewhere, other?.homeElsewhere, older],
-      [undefined, "n1", undefined],
-    );
+    const [home, other] = ["n1", "n2"].map((id) => assignmentFor(cluster.view, "data", id));
+    assert.deepEqual([home?.homeElsewhere, other?.homeElsewhere], [undefined, "n1"]);
   });
 });

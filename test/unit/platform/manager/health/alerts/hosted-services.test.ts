@@ -230,11 +230,5 @@ describe("PagerDuty and Google Chat", () => {
       assert.deepEqual(incidents(), ["-info"]);
       assert.ok(results.every(({ exitCode, output }) => !exitCode && !output.includes(routingKey)));
     });
-
-    it("need managers that know them", async () => {
-      daemon.memory.seed("node", aHost(9, { features: ["webhook"] }, { role: "MANAGER" }));
-      const { output } = await webhook("set", "--kind=pagerduty", urls.pagerDuty);
-      assert.match(output, /manager host9 runs a version .* upgrade it to 0\.8\.0/);
-    });
   });
 });

@@ -250,12 +250,4 @@ describe("problems, failures and the webhook in the API", () => {
       assert.match((await daemon.skep("swarm", "webhook", "test")).output, /has no webhook/);
     });
   }
-
-  it("refuse a webhook while a manager would ignore it", async () => {
-    daemon.memory.seed("node", aNode({ role: "MANAGER" }));
-    assert.match(
-      (await set("https://a.test")).output,
-      /manager host1 runs a version of Skep without webhooks/,
-    );
-  });
 });

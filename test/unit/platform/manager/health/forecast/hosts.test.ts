@@ -6,22 +6,13 @@ import { aNode } from "../../../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../../../support/fakes/memory-proposer.ts";
 
 describe("the examination of all hosts", () => {
-  it("names the nodes that are too old or silent, and limits what the others say", async () => {
+  it("names the nodes that are silent, and limits what the others say", async () => {
     const { store, seed, clock } = createMemoryStore();
-    const description = { features: ["host-checks"] };
-    seed(
-      "node",
-      aNode({ id: "a", description }),
-      aNode({ id: "b", description }),
-      aNode({ id: "old" }),
-    );
+    seed("node", aNode({ id: "a" }), aNode({ id: "b", description: { hostname: "b" } }));
     const orders = new NodeRpc(clock, () => {});
-    const request = { orderId: "o", nodeIds: ["a", "b", "old", "removed"] };
+    const request = { orderId: "o", nodeIds: ["a", "b", "removed"] };
     assert.equal(checkHosts(request, store.view(), orders).isComplete, false);
-    assert.deepEqual(
-      [orders.commandsFor("a"), orders.commandsFor("old")],
-      [[{ kind: "host", host: { id: "o" } }], []],
-    );
+    assert.deepEqual(orders.commandsFor("a"), [{ kind: "host", host: { id: "o" } }]);
     orders.report("a", {
       orderId: "o",
       kind: "host",
@@ -33,7 +24,7 @@ describe("the examination of all hosts", () => {
       checkHosts(request, store.view(), orders).hosts.map(
         ({ findings, unexamined }) => findings?.rebootReason.length ?? unexamined?.remedy,
       ),
-      [1_000, 'run "skep system doctor" on b', 'run "skep node upgrade"'],
+      [1_000, 'run "skep system doctor" on b'],
     );
   });
 });

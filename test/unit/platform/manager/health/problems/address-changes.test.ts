@@ -31,7 +31,7 @@ table(
 table(
   "a node that is down",
   (managers: Node[]) => {
-    const down = aHost(5, { features: ["discovery"] }, { status: { state: "DOWN" } });
+    const down = aHost(5, {}, { status: { state: "DOWN" } });
     return nodeProblems(stateWith({ node: [...managers, down] }), down)[0]?.text;
   },
   {
@@ -51,11 +51,5 @@ describe("the advice about addresses", () => {
     const self = { nodeId: manager(1).id, address: "10.0.0.1:2377", lost: ["10.0.0.1"] };
     const { text } = noLeaderProblem(stateWith({ node: [manager(1), manager(2)] }), self);
     assert.match(text, /host1 no longer has the address 10.0.0.1: run "skep system doctor"/);
-  });
-
-  it("tells an older node to join again", () => {
-    const down = aHost(5, { features: [] }, { status: { state: "DOWN" } });
-    const view = stateWith({ node: [manager(1, "10.0.0.8:2377"), down] });
-    assert.match(nodeProblems(view, down)[0]?.text ?? "", /join-token worker/);
   });
 });

@@ -428,11 +428,4 @@ describe("the problems of sites and releases", () => {
   for (const [name, [seed, want]] of Object.entries(rows)) {
     it(name, () => assert.match(linesOf(seed).join("\n"), want));
   }
-
-  it("a node without a proxy", () => {
-    assert.match(
-      linesOf(() => {}, ["volumes"]).join(),
-      /^route \[\] routes on host1: .*upgrade it$/,
-    );
-  });
 });

@@ -34,10 +34,6 @@ table(
       says(/would cut node host1 off/),
     ],
     "is none while the keys are trusted": [[unreachable], []],
-    "is its old version in an encrypted swarm": [
-      [aNode(), { spec: encrypted }],
-      says(/upgrade Skep there/),
-    ],
     "is none for an old version in a plain swarm": [[aNode()], []],
     "is none for the present version": [[aHost(1), { spec: encrypted }], []],
   },

@@ -38,7 +38,6 @@ table(
       [1, 2, 3, 4, 5, 6].map((n) => aHost(n, fault)),
       /of nodes host1, .*host5 and 1 more wait/,
     ],
-    "name an old node": [[aHost(1, { features: ["routes"] })], /gets no logs of node host1/],
   },
 );
 

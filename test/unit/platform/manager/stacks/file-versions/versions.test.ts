@@ -3,7 +3,6 @@ import { systemRandom } from "../../../../../../src/base/random.ts";
 import type { ServiceInput } from "../../../../../../src/gen/skep/Service.ts";
 import type { TaskInput } from "../../../../../../src/gen/skep/Task.ts";
 import { fileTables } from "../../../../../../src/manager/common/file-references.ts";
-import { featureRecorder } from "../../../../../../src/manager/features/record-features.ts";
 import { readBackup, writeBackup } from "../../../../../../src/manager/recovery/backup.ts";
 import { newBackupKey } from "../../../../../../src/manager/recovery/backup-key.ts";
 import { versionCollector } from "../../../../../../src/platform/manager/stacks/file-versions/collector.ts";
@@ -81,18 +80,6 @@ for (const table of fileTables) {
         [...versionCollector.allKeys(memory.store.view())],
         [`${table}/v1`, `${table}/v3`],
       );
-    });
-
-    it("need managers that know them, and the cluster records that", async () => {
-      await put("a");
-      await put("b");
-      const tx = memory.store.begin();
-      for (const change of featureRecorder.reconcile(tx, "", context).changes) change(tx);
-      assert.deepEqual(tx.cluster()?.features, ["file-versions"]);
-      const description = { hostname: "old", features: ["volumes"] };
-      memory.seed("node", aNode({ role: "MANAGER", description }));
-      await assert.rejects(put("c"), /pw: manager old runs a version of Skep without/);
-      assert.equal((await put("b")).outcome, "unchanged");
     });
 
     const task = (state: "RUNNING" | "SHUTDOWN"): TaskInput => ({
