@@ -124,7 +124,7 @@ function rejectUnsupported(job: JobRequest, { graph, frontend, settings }: Build
   }
 }
 
-// Older clients send a single exporter instead of a list.
+// Older BuildKit clients send a single exporter instead of a list.
 function exportersOf({ exporters, exporter, exporterAttributes }: JobRequest) {
   if (exporters.length > 0 || exporter === "") return exporters;
   return [{ type: exporter, attributes: exporterAttributes }];

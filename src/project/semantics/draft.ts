@@ -25,10 +25,7 @@ export interface UpContext {
     readonly hostname: string;
     readonly architecture: string;
     readonly allowsDevices?: boolean;
-    readonly version?: string;
   }[];
-  /** The managers that are too old: they would ignore option labels, and remove the services that a deploy omits. */
-  readonly oldManagers: readonly string[];
   /** Whether to keep using the deployed secret or config of this name when its local file is missing. */
   readonly keepsFile?: (noun: "secret" | "config", name: string, path: string) => boolean;
 }
@@ -41,7 +38,6 @@ export const noContext: UpContext = {
   deployedSpecs: [],
   convertsAll: false,
   nodes: [],
-  oldManagers: [],
 };
 
 /** The deployed spec of the service with this compose key. */

@@ -14,10 +14,7 @@ import { type ClientCalls, malformed } from "./client-calls.ts";
 const bufferedBytesMax = 256 * 1024;
 const stampLengthMax = 100;
 
-/**
- * A build context folder that the `skep` client serves. Older clients ignore the file filter and list all non-ignored
- * files.
- */
+/** A build context folder that the `skep` client serves. */
 export class SessionFolder implements OfferedFolder {
   readonly key: string;
   readonly selection: string;

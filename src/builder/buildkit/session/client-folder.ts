@@ -133,7 +133,7 @@ export class ClientFolder implements OfferedFolder {
   }
 }
 
-// Older clients cannot decode values, so these are only encoded if a header cannot carry them.
+// Older BuildKit clients cannot decode values, so these are only encoded if a header cannot carry them.
 function listHeader(name: string, values: readonly string[]): OutgoingHttpHeaders {
   if (values.length === 0) return {};
   const printableWithoutOuterSpaces = /^[!-~]([ -~]*[!-~])?$/;

@@ -25,7 +25,7 @@ export function mountJson(mount: Mount): MountJson {
       TmpfsOptions: omitEmpty({
         SizeBytes: tmpfs.sizeBytes,
         Mode: tmpfs.mode,
-        // The records of older containers have no options.
+        // The stored record of a container may lack the options.
         Options: (tmpfs.options ?? []).map((option) => option.split("=")),
       }),
     }),
