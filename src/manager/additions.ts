@@ -4,6 +4,7 @@ import type { Random } from "../base/random.ts";
 import type { Peer } from "../gen/skep/Peer.ts";
 import type { RpcServer } from "../rpc/server/rpc-server.ts";
 import type { Store } from "../store/store.ts";
+import type { Transaction } from "../store/store-view.ts";
 import type { Loop } from "./common/loop.ts";
 import type { ControlApi } from "./control/control-api.ts";
 import type { ControlDeps, ControlMethods } from "./control/methods.ts";
@@ -67,6 +68,8 @@ export interface LeaderAdditions {
   readonly updateGates: UpdateGates;
   /** Loops that start together with the dispatcher. */
   readonly sessionLoops: readonly Loop[];
+  /** The writes that convert stored objects. They are committed before the dispatcher starts. */
+  migrations(): readonly ((tx: Transaction) => void)[];
   /** Called once the dispatcher runs. */
   loops(): readonly Loop[];
 }

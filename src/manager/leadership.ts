@@ -10,6 +10,7 @@ import { Dispatcher, type DispatcherDeps } from "./dispatcher/dispatcher.ts";
 import { startLeaderLoops } from "./leader-loops.ts";
 import { LogBroker } from "./logs/log-broker.ts";
 import type { RoleManagerDeps } from "./membership/role-manager.ts";
+import { rollbackTargetMigrations } from "./migrations/rollback-targets.ts";
 
 const retryMs = { initialMs: 100, maxMs: 1_000 };
 const startWait = { pollMs: 20, maxMs: 10_000 };
@@ -166,6 +167,11 @@ export class Leadership<Added extends LeaderAdditions = LeaderAdditions> {
     const added = this.#deps.lead?.({ ...this.#deps, dispatcher, logBroker });
     const running = [logBroker, startAll(added?.sessionLoops ?? []), dispatcher];
     try {
+      const { store } = this.#deps;
+      await store.batch([
+        ...rollbackTargetMigrations(store.view()),
+        ...(added?.migrations() ?? []),
+      ]);
       await dispatcher.start(added?.sessionParts, added?.assignmentParts);
     } catch (error) {
       await Promise.all(running.map((part) => part.stop()));

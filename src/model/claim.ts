@@ -2,7 +2,7 @@ import type { Task } from "../gen/skep/Task.ts";
 import { reasonOf } from "./reasons.ts";
 import { atLeast } from "./task-state.ts";
 
-/** The status message of a task with a claim (see `hasClaim`). Older managers recognize a claim by this text. */
+/** The status message of a task with a claim (see `hasClaim`). */
 export const claimMessage = "waiting for the task that it replaces to stop";
 
 /**

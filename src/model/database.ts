@@ -6,15 +6,13 @@ import {
   notADatabase,
 } from "../api/syntax/database.ts";
 import type { DatabaseClassification } from "../api/syntax/database-classification.ts";
-import { unrecordedDatabaseOf } from "../api/syntax/older-versions/unrecorded-database.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import { invalid } from "./common-checks.ts";
-import { type ClassifiableSpec, databaseTraitsOf } from "./database-traits.ts";
+import { databaseTraitsOf } from "./database-traits.ts";
 
 /** The classification that the spec got when it was accepted. */
-export function databaseOf(spec: ClassifiableSpec | null): DatabaseClassification {
-  if (spec === null) return notADatabase;
-  return spec.task?.database ?? unrecordedDatabaseOf(databaseTraitsOf(spec));
+export function databaseOf(spec: Pick<ServiceSpec, "task"> | null): DatabaseClassification {
+  return spec?.task?.database ?? notADatabase;
 }
 
 export function isDatabase(spec: ServiceSpec | null): boolean {

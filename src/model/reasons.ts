@@ -1,4 +1,3 @@
-import { taskReasonFromTexts, updateReasonFromText } from "../api/syntax/reasons/from-texts.ts";
 import type {
   TaskReasonInfo,
   TaskReasonKind,
@@ -11,11 +10,9 @@ import type { UpdateState } from "../gen/skep/UpdateState.ts";
 import type { UpdateStatus } from "../gen/skep/UpdateStatus.ts";
 import { preflightNodeOf } from "./task-preflight.ts";
 
-/** Why a task is waiting or was rejected. Falls back to parsing the message of a status written by an older version. */
+/** Why a task is waiting or was rejected. */
 export function reasonOf({ status }: Pick<Task, "status">): TaskReasonInfo | undefined {
-  if (status === null) return undefined;
-  if (status.reason) return status.reason as TaskReasonInfo;
-  return taskReasonFromTexts(status.state, status.message, status.err);
+  return (status?.reason ?? undefined) as TaskReasonInfo | undefined;
 }
 
 /**
@@ -37,12 +34,11 @@ export function withReason(status: TaskStatus, reason: TaskReasonInfo | undefine
   return { ...rest, reason: { kind, fullSubnets, allowedMs }, _reason: "reason" };
 }
 
-/** Why an update is waiting, paused or rolled back. Falls back to parsing the message written by an older version. */
+/** Why an update is waiting, paused or rolled back. */
 export function updateReasonOf({
   updateStatus,
 }: Pick<Service, "updateStatus">): UpdateReasonInfo | undefined {
-  if (updateStatus?.reason) return updateStatus.reason as UpdateReasonInfo;
-  return updateStatus ? updateReasonFromText(updateStatus.message) : undefined;
+  return (updateStatus?.reason ?? undefined) as UpdateReasonInfo | undefined;
 }
 
 /**
@@ -57,7 +53,7 @@ export function shownUpdateState(service: Pick<Service, "updateStatus">): Update
 
 export const userRequestReason: UpdateReasonInfo = { kind: "on-request", taskId: "", detail: "" };
 
-/** A state with its reason, and with the message that Docker's clients and older managers need. */
+/** A state with its reason, and with the message that Docker's clients need. */
 export function updateState(
   state: UpdateState,
   reason?: UpdateReasonInfo,

@@ -9,6 +9,7 @@ import { deepFreeze } from "./deep-freeze.ts";
 import { detachBytes } from "./detach-bytes.ts";
 import { LiveView } from "./live-view.ts";
 import { timeMapper } from "./map-times.ts";
+import { createMigrate } from "./migrations/migrate.ts";
 import { type ObjectOf, type StoreEvent, type TableName, tableNames } from "./objects.ts";
 import { asWhole } from "./release-patch.ts";
 import { addStoredSpecs } from "./revision-specs.ts";
@@ -44,6 +45,7 @@ export class StoreStateMachine {
   readonly #listener: StateListener;
   /** Proposals use the same codec, so that encoding and decoding share its cache. */
   readonly codec = new SharingCodec();
+  readonly #migrate = createMigrate();
   #tables: Tables = createTables();
   #index = 0;
   #lastTime = { proposedAtMs: 0, aheadMs: 0 };
@@ -113,7 +115,7 @@ export class StoreStateMachine {
     const put = <T extends TableName>(table: T, object: ObjectOf[T]): void => {
       // Consecutive objects were often written at the same time.
       if (object.meta !== null) before = shareParts(object.meta, before);
-      tableOf(tables, table).put(toStored(table, object, undefined, tables));
+      tableOf(tables, table).put(this.#toStored(table, object, undefined, tables));
     };
     const index = await readSnapshot(chunks, put, this.codec);
     const replaced = this.view();
@@ -149,7 +151,7 @@ export class StoreStateMachine {
     const before = tableOf(this.#tables, change.table).get(change.object.id);
     const meta: Meta = { version, createdAt: before?.meta?.createdAt ?? now, updatedAt: now };
     const changed = withSpecVersion(withMeta(change.object, meta), change.table, version.index);
-    const object = toStored(change.table, changed, before, this.#tables);
+    const object = this.#toStored(change.table, changed, before, this.#tables);
     const previous = tableOf(this.#tables, change.table).put(object);
     return {
       kind: previous === undefined ? "create" : "update",
@@ -158,18 +160,20 @@ export class StoreStateMachine {
       ...(previous === undefined ? {} : { previous }),
     } as StoreEvent;
   }
-}
 
-/** Makes a decoded object small and immutable. */
-function toStored<O extends ObjectOf[TableName]>(
-  table: TableName,
-  object: O,
-  before: O | undefined,
-  tables: Tables,
-): O {
-  shareWithOthers(object, before, tables);
-  if (table !== "task") detachBytes(object); // Tasks are many, and have bytes only in their shared specs.
-  return deepFreeze(object);
+  /** Converts a decoded object to today's model, and makes it small and immutable. */
+  #toStored<T extends TableName>(
+    table: T,
+    object: ObjectOf[T],
+    before: ObjectOf[T] | undefined,
+    tables: Tables,
+  ): ObjectOf[T] {
+    const migrated = this.#migrate(table, object);
+    if (migrated !== object) Object.assign(object, migrated); // A copy needs more memory, see `withMeta`.
+    shareWithOthers(object, before, tables);
+    if (table !== "task") detachBytes(object); // Tasks are many, and have bytes only in their shared specs.
+    return deepFreeze(object);
+  }
 }
 
 // This changes the object, which was decoded for this call. A copy with a replaced field would get its own hidden class

@@ -28,7 +28,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   raft: ["base"],
   "raft/transport": ["base", "raft", "rpc", "gen"],
   "raft/storage": ["base", "raft", "rpc", "gen"],
-  store: ["base", "model", "gen", "rpc/load-proto.ts"],
+  store: ["base", "api/syntax", "model", "gen", "rpc/load-proto.ts"],
   ca: ["base", "model", "rpc", "gen"],
   scheduler: ["base", "api/syntax", "model", "store", "gen"],
   image: ["base", "api/syntax", "model"],
@@ -107,7 +107,7 @@ const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
   manager: [
     ["common"],
     ["allocator", "ca", "encryption", "events", "features", "logs", "membership", "orchestrator"],
-    ["recovery", "dispatcher"],
+    ["recovery", "dispatcher", "migrations"],
     ["network-check"],
     ["control"],
   ],

@@ -6,6 +6,7 @@ import type { UnaryApi } from "../../rpc/api.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { createLeaderApi } from "../../rpc/leader-forward.ts";
 import { watchStore } from "../events/watch.ts";
+import { withMigratedResponses } from "../migrations/leader-responses.ts";
 import { listConfigsInParts } from "./config-lists.ts";
 import type { ControlServerDeps } from "./control-server.ts";
 import { withRequestDefaults } from "./local-control.ts";
@@ -66,7 +67,7 @@ export function createControlApi(deps: ControlApiDeps): ControlApi {
     key,
     explainMissingLeader(method, hasLeader),
   ]);
-  const unary = Object.fromEntries(methods) as UnaryApi<ControlClient>;
+  const unary = withMigratedResponses(Object.fromEntries(methods) as UnaryApi<ControlClient>);
   return {
     ...unary,
     // The list from a remote leader could exceed the gRPC message size limit.

@@ -62,11 +62,10 @@ export function applyPreflightStatus(
   // The task waits for its predecessor's place (its resources and ports), and may have reserved it with a claim.
   const waitingMessage = hasClaim(task) ? claimMessage : "waiting for its place";
   const message = pull ? status.err : waitingMessage;
-  // Preserve the task's own status reason, because it records the task's claim on its predecessor's place.
-  const taskStatus = task.status && withReason(task.status, reasonOf(task));
+  // The status keeps its reason, which records the task's claim on its predecessor's place.
   const updated =
-    tracksPull && taskStatus
-      ? { ...task, trial: preflight, status: { ...taskStatus, message } }
+    tracksPull && task.status
+      ? { ...task, trial: preflight, status: { ...task.status, message } }
       : task;
   // A full disk counts as passed: the old task may have filled it, so the preflight cannot get any further.
   if (status.state === "READY" || reason?.kind === "needs-disk")

@@ -1,6 +1,6 @@
 import type { Origin } from "../../gen/skep/Origin.ts";
 import type { RevisionOutcome } from "../../gen/skep/RevisionOutcome.ts";
-import type { Service } from "../../gen/skep/Service.ts";
+import type { SpecHistory } from "../../gen/skep/SpecHistory.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskState } from "../../gen/skep/TaskState.ts";
 import type { Trial } from "../../gen/skep/Trial.ts";
@@ -67,9 +67,7 @@ export type Action =
       readonly kind: "setSpecHistory";
       readonly serviceId: string;
       readonly specVersion: number;
-      readonly fields: Partial<
-        Pick<Service, "specHistory" | "previousSpec" | "previousSpecVersion">
-      >;
+      readonly specHistory: SpecHistory;
     }
   /**
    * "rollBack" starts a rollback to the previous spec, or abandons a failed rollback. "retryRollback" starts a paused

@@ -210,7 +210,7 @@ function applyServiceAction(
   action: Extract<Action, { status: unknown } | { kind: "setSpecHistory" }>,
   nowMs: number,
 ): Service | undefined {
-  if (action.kind === "setSpecHistory") return { ...service, ...action.fields };
+  if (action.kind === "setSpecHistory") return { ...service, specHistory: action.specHistory };
   const updateStatus = action.status;
   if (action.kind !== "setUpdateStatus")
     return action.kind === "rollBack"

@@ -15,11 +15,8 @@ export function databasesOf({ users }: Volume): string[] {
  * The mounts in which a database keeps its data. If neither they nor its engine are known, as for a service that is only
  * labelled as a database, all writable mounts count. Empty for any other task.
  */
-export function databaseMountsOf({ spec, serviceAnnotations }: TaskStorageSpec): Mount[] {
-  const { isDatabase, engine, dataMounts } = databaseOf({
-    task: spec,
-    annotations: serviceAnnotations,
-  });
+export function databaseMountsOf({ spec }: TaskStorageSpec): Mount[] {
+  const { isDatabase, engine, dataMounts } = databaseOf({ task: spec });
   const mounts = isDatabase ? (spec?.container?.mounts ?? []) : [];
   const isUnknown = engine === "" && dataMounts.length === 0;
   return mounts.filter(

@@ -12,10 +12,10 @@ import { isDown } from "../volumes/copies.ts";
 import { isSingleReplica, mustSpreadReplicas } from "../volumes/sharing.ts";
 import { nodeListText } from "../volumes/volume-notes.ts";
 import type { VolumeView } from "../volumes/volume-view.ts";
+import { failsOverBetweenCopies } from "./failover-mounts.ts";
 import type { HostMount, SlotStorageSpec } from "./host-mounts.ts";
 import { hostMountsOf, isLocalOn, nodesDefining } from "./host-mounts.ts";
 import { overlapsOnNodes } from "./locations.ts";
-import { hasLegacyFailover } from "./older-versions/legacy-mounts.ts";
 import type { PathHome } from "./path-homes.ts";
 import { newPathHome, nodeOfHome, ownHomeOf, sharedHomeOf } from "./path-homes.ts";
 import {
@@ -153,7 +153,7 @@ function constraintOf(request: PathRequest): PathConstraint {
   if (isReplicatedInput(request)) return constrainToNodesWithPath(request);
   const ownHome = ownHomeOf(view, service, path);
   if (ownHome !== undefined) return constrainToHome(request, ownHome);
-  if (hasLegacyFailover(view, service, hostMount)) return constrainToNodesWithPath(request);
+  if (failsOverBetweenCopies(view, service, hostMount)) return constrainToNodesWithPath(request);
   const needsHome = isSingleWriter(service, hostMount);
   const unrecorded = needsHome ? unrecordedHomeOf(request) : undefined;
   if (unrecorded !== undefined) return constrainToHome(request, unrecorded);

@@ -7,7 +7,7 @@ import { enclosingMount } from "../mounts/managed-paths.ts";
 import { volumePolicyOf } from "../mounts/volume-policy.ts";
 import { stackOfSpec } from "../releases.ts";
 import type { VolumeView } from "../volumes/volume-view.ts";
-import { backupsOfStack } from "./older-versions/stack-backups.ts";
+import { backupsOfStack } from "./stack-backups.ts";
 
 /**
  * The labels of a managed volume. It inherits backup settings and policy from the mount of a parent folder. `path` is

@@ -54,7 +54,7 @@ export function normalTask(spec: Maybe<TaskSpec>): string {
     ),
     // Wrapped in an array to keep an empty driver (the node's default) distinct from an absent one (the swarm's).
     logDriver: logDriver && [logDriver],
-    // The leader derives it from the other fields, and older leaders drop it.
+    // The leader derives it from the other fields.
     database: null,
   });
 }

@@ -5,11 +5,10 @@ import type { RevisionHistory } from "../../gen/skep/RevisionHistory.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { nameOf } from "../object-name.ts";
-import { historyFromSpecs, isPreviousSpecUsable } from "./older-versions/history-from-specs.ts";
+import { sameRevision, sameRuntimeSpec } from "./same-specs.ts";
 
-/** The service's revisions. A service that an older leader has written gets a history from its two specs. */
 export function revisionHistoryOf(service: Service): RevisionHistory {
-  return service.revisionHistory ?? historyFromSpecs(service);
+  return must(service.revisionHistory, "the service's revisions");
 }
 
 export function currentRevisionOf(service: Service): Revision {
@@ -22,8 +21,8 @@ export function isRolledOut(service: Service): boolean {
 }
 
 /**
- * The revisions with their specs, oldest first. A manager that ran an older version when a spec was logged lacks that
- * spec, and then omits the revision.
+ * The revisions with their specs, oldest first. The previous revision may have its spec only in `previousSpec`. Any other
+ * revision without a spec is omitted.
  */
 export function revisionsWithSpecs(service: Service): Revision[] {
   const { revisions, previous } = revisionHistoryOf(service);
@@ -36,17 +35,15 @@ export function revisionsWithSpecs(service: Service): Revision[] {
 
 /** The service without the specs of its earlier revisions, which most responses do not need. */
 export function withoutRevisionSpecs(service: Service): Service {
-  const history = service.revisionHistory;
-  if (!history) return service;
+  const history = revisionHistoryOf(service);
   const revisions = history.revisions.map((revision) => ({ ...revision, spec: null }));
   return { ...service, revisionHistory: { ...history, revisions } };
 }
 
 /** The spec that a rollback restores. Null if there is none, or if an earlier rollback has restored it already. */
 export function rollbackTargetOf(service: Service): ServiceSpec | null {
-  const history = service.revisionHistory;
-  const isUsable = history ? history.target === history.previous : isPreviousSpecUsable(service);
-  return isUsable ? service.previousSpec : null;
+  const { target, previous } = revisionHistoryOf(service);
+  return target === previous ? service.previousSpec : null;
 }
 
 /** The spec that a rollback results in, which may be the current one. Null if a rollback is refused. */
@@ -72,4 +69,16 @@ export function specOfRevision(service: Service, number: number): ServiceSpec {
   throw failedPrecondition(
     `service ${nameOf(service)} has no revision ${number}; choose one of ${numbers}`,
   );
+}
+
+/** The service as the orchestrator would see it with `spec`, to predict which tasks stay. It must not be stored. */
+export function withPreviewedSpec(service: Service, spec: ServiceSpec): Service {
+  const revisionHistory = {
+    ...revisionHistoryOf(service),
+    isRestart: sameRevision(service.spec, spec),
+    changedContainer: !sameRuntimeSpec(service.spec?.task, spec.task),
+  };
+  // No task has this spec version, which forces a comparison by spec content.
+  const specVersion = { index: Number.MAX_SAFE_INTEGER };
+  return { ...service, spec, specVersion, previousSpec: service.spec, revisionHistory };
 }

@@ -23,7 +23,7 @@ import { AddressLoop } from "./floating/address-loop.ts";
 import { copyReconciler } from "./images/copy-reconciler.ts";
 import type { DelegatedLogins } from "./images/delegated-logins.ts";
 import { ClusterImageInventory } from "./images/image-inventory.ts";
-import { tagUpgrader } from "./images/older-versions/unrecorded-tags.ts";
+import { tagRecordMigrations } from "./images/migrations/tag-records.ts";
 import { imageRecorder } from "./images/saved/record-images.ts";
 import { applyNodeDescription } from "./images/tag-records.ts";
 import { Autoscaler } from "./monitoring/autoscaler/autoscaler.ts";
@@ -123,7 +123,6 @@ export function platformLeader(deps: PlatformLeaderDeps) {
     startFailureLogs(deps),
     new ReconcileLoop(outageReconciler(metrics.traffic), deps),
     new ReconcileLoop(boundsReconciler(metrics.traffic.routes), deps),
-    new ReconcileLoop(tagUpgrader(), deps),
     // The debounce lets a new service's tasks be scheduled first, since their nodes may pull the image anyway.
     new ReconcileLoop(copyReconciler(deps.delegatedLogins), { ...deps, debounceMs: 2_000 }),
     new ReconcileLoop(imageRecorder(), { ...deps, debounceMs: 200 }),
@@ -147,6 +146,7 @@ export function platformLeader(deps: PlatformLeaderDeps) {
     assignmentParts: [new RouteAssignments(), volumeAssignments],
     updateGates: updateGates(metrics.traffic),
     sessionLoops: [metrics, execRelay, oneOffs, floatingAddresses],
+    migrations: () => tagRecordMigrations(store.view(), clock.now()),
     loops,
   };
   return {

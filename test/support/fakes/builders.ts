@@ -1,3 +1,4 @@
+import { must } from "../../../src/base/assert.ts";
 import type { Cluster, ClusterInput } from "../../../src/gen/skep/Cluster.ts";
 import type { Network, NetworkInput } from "../../../src/gen/skep/Network.ts";
 import type { Node, NodeInput } from "../../../src/gen/skep/Node.ts";
@@ -5,7 +6,9 @@ import type { Service, ServiceInput } from "../../../src/gen/skep/Service.ts";
 import type { ServiceSpec, ServiceSpecInput } from "../../../src/gen/skep/ServiceSpec.ts";
 import type { Task, TaskInput } from "../../../src/gen/skep/Task.ts";
 import type { TaskSpec, TaskSpecInput } from "../../../src/gen/skep/TaskSpec.ts";
+import { withDatabaseClassification } from "../../../src/model/database.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
+import { migrateService } from "../../../src/store/migrations/migrate.ts";
 
 // Each builder takes the fields that matter to a test, and returns the complete decoded object as the store has it. A
 // given field replaces its whole default.
@@ -28,34 +31,36 @@ const meta = {
 
 /** A task spec that runs `registry.test/web:1`. */
 export function aTaskSpec(given: TaskSpecInput = {}): TaskSpec {
-  return full(codecs.taskSpec, { container: { image: "registry.test/web:1" }, ...given });
+  return classified({ container: { image: "registry.test/web:1" }, ...given });
 }
 
 /** The spec of service `web`, one replica; give a mode (`global: {}`) to change it. */
 export function aServiceSpec(given: ServiceSpecInput = {}): ServiceSpec {
   const hasMode = given.global || given.replicatedJob || given.globalJob || given.replicated;
-  return full(codecs.serviceSpec, {
+  const spec = full(codecs.serviceSpec, {
     annotations: { name: "web" },
     task: aTaskSpec(),
     ...(hasMode ? {} : { replicated: { replicas: 1 } }),
     ...given,
   });
+  return withDatabaseClassification(spec);
 }
 
-/** Service `web` with id `service1`, at version 1. */
+/** Service `web` with id `service1`, at version 1. Unless revisions are given, they follow from its specs and status. */
 export function aService(given: ServiceInput = {}): Service {
-  return full(codecs.service, {
+  const service = full(codecs.service, {
     id: "service1",
     meta,
     spec: aServiceSpec(),
     specVersion: { index: 1 },
     ...given,
   });
+  return migrateService(service);
 }
 
 /** Task `task1` in slot 1 of `service1`, running on `node1`, at version 1. */
 export function aTask(given: TaskInput = {}): Task {
-  return full(codecs.task, {
+  const task = full(codecs.task, {
     id: "task1",
     meta,
     spec: aTaskSpec(),
@@ -68,6 +73,9 @@ export function aTask(given: TaskInput = {}): Task {
     desiredState: "RUNNING",
     ...given,
   });
+  const mode = task.jobIteration ? { globalJob: {} } : {};
+  const service = { annotations: task.serviceAnnotations, ...mode };
+  return task.spec?.container ? { ...task, spec: classified(task.spec, service) } : task;
 }
 
 /** Node `node1`, host `host1`: a ready and active amd64 worker with 4 CPUs and 8 GiB. */
@@ -114,6 +122,11 @@ export function aCluster(given: ClusterInput = {}): Cluster {
     networkDefaults: { addressPools: ["10.0.0.0/8"], subnetSize: 24, vxlanPort: 4789 },
     ...given,
   });
+}
+
+function classified(task: TaskSpecInput, service: ServiceSpecInput = {}): TaskSpec {
+  const spec = withDatabaseClassification(full(codecs.serviceSpec, { ...service, task }));
+  return must(spec.task, "the task spec");
 }
 
 function full<I, O>(

@@ -22,6 +22,7 @@ import { toTimestamp } from "../../../src/model/time.ts";
 import type { ClusterApi } from "../../../src/rest/backend/cluster-api.ts";
 import { matchesLabels } from "../../../src/rest/http/filters.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
+import { migrateService } from "../../../src/store/migrations/migrate.ts";
 import { aCluster, aNode, aTask } from "./builders.ts";
 
 interface Stored {
@@ -35,6 +36,12 @@ const codecs = {
   network: messageCodec<NetworkInput, Network>("Network"),
   secret: messageCodec<SecretInput, Secret>("Secret"),
   config: messageCodec<ConfigInput, Config>("Config"),
+};
+
+/** Gives a service the classification and the revisions that follow from its two specs. */
+const serviceCodec = {
+  encode: codecs.service.encode,
+  decode: (bytes: Uint8Array) => migrateService(codecs.service.decode(bytes)),
 };
 
 /**
@@ -111,17 +118,18 @@ export class FakeCluster implements ClusterApi {
     services: listed(this.services, filters),
   });
   readonly createService: ClusterApi["createService"] = async ({ spec }) => {
-    const service = this.#create("service", this.services, codecs.service, { spec: spec ?? null });
+    const service = this.#create("service", this.services, serviceCodec, { spec: spec ?? null });
     this.#runTasks(service);
     return { service, warnings: [] };
   };
   readonly updateService: ClusterApi["updateService"] = async (request) => {
     const old = find("service", this.services, request.serviceId);
     const spec = request.rollback === true ? old.previousSpec : request.spec;
-    const service = this.#update("service", this.services, codecs.service, old, request.version, {
+    const service = this.#update("service", this.services, serviceCodec, old, request.version, {
       ...old,
       spec: spec ?? null,
       previousSpec: old.spec,
+      revisionHistory: null,
     });
     this.#runTasks(service);
     return { service, warnings: [] };

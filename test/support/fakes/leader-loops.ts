@@ -16,6 +16,7 @@ import {
   observedState,
   shouldRun,
 } from "../../../src/manager/orchestrator/task-queries.ts";
+import { withReason } from "../../../src/model/reasons.ts";
 import { toTimestamp } from "../../../src/model/time.ts";
 import { updateGates } from "../../../src/platform/manager/update-gates.ts";
 import { SchedulerLoop } from "../../../src/scheduler/scheduler-loop.ts";
@@ -109,7 +110,10 @@ export class LeaderLoops {
       return applyPreflightStatus(task, { trialId, nodeId, status: report(prepared) }, writer);
     }
     if (this.faultyNodes.has(task.nodeId) && observedState(task) === "ASSIGNED") {
-      const fault = { ...report("REJECTED"), message: nodeFaultMessage };
+      const fault = withReason(
+        { ...report("REJECTED"), message: nodeFaultMessage },
+        { kind: "node-fault" },
+      );
       return { ...task, status: nextStatus(task, task.nodeId, fault, writer) ?? null };
     }
     let state: TaskState = "SHUTDOWN";

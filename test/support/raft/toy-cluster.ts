@@ -11,12 +11,16 @@ import type { DecisionContext } from "../../../src/manager/orchestrator/new-task
 import { planOrphans } from "../../../src/manager/orchestrator/orphans.ts";
 import { planReap } from "../../../src/manager/orchestrator/reaper.ts";
 import { reconcileService } from "../../../src/manager/orchestrator/reconcile-service.ts";
+import { assessSlots } from "../../../src/manager/orchestrator/revisions/outcome.ts";
+import { withUpdatedSpec } from "../../../src/manager/orchestrator/revisions/replace-spec.ts";
+import { slotKeysOf, slotsOf } from "../../../src/manager/orchestrator/slots.ts";
 import {
   hasEnded,
   keepsTasks,
   observedState,
   shouldRun,
 } from "../../../src/manager/orchestrator/task-queries.ts";
+import { isJob } from "../../../src/model/service-mode.ts";
 import { atLeast } from "../../../src/model/task-state.ts";
 import { toTimestamp } from "../../../src/model/time.ts";
 import { assertTaskChange } from "../../../src/store/invariants.ts";
@@ -96,13 +100,12 @@ export class ToyCluster implements ActionStore {
   /** Updates the service as the Control API does: it keeps the previous spec and clears the update status. */
   updateSpec(spec: ServiceSpecInput): void {
     const { service } = this;
+    const slots = isJob(service)
+      ? []
+      : slotsOf(service, this.tasks, this.nodes, slotKeysOf(service));
+    const state = assessSlots(service, slots, this.nowMs);
     this.update("service", {
-      ...service,
-      spec: aServiceSpec(spec),
-      specVersion: null,
-      previousSpec: service.spec,
-      previousSpecVersion: service.specVersion,
-      updateStatus: null,
+      ...withUpdatedSpec(service, aServiceSpec(spec), state, { nowMs: this.nowMs }),
       jobStatus: {
         jobIteration: { index: (service.jobStatus?.jobIteration?.index ?? 0) + 1 },
         lastExecution: toTimestamp(this.nowMs),

@@ -2,7 +2,7 @@ import type { MadeFolderInput } from "../../../src/gen/skep/MadeFolder.ts";
 import type { MountInput } from "../../../src/gen/skep/Mount.ts";
 import type { PathAnswerInput } from "../../../src/gen/skep/PathAnswer.ts";
 import type { Service, ServiceInput } from "../../../src/gen/skep/Service.ts";
-import { legacyMountsOf } from "../../../src/model/host-paths/older-versions/legacy-mounts.ts";
+import { failoverMountsOf } from "../../../src/model/host-paths/failover-mounts.ts";
 import { pathConstraintOf } from "../../../src/model/host-paths/path-constraint.ts";
 import { planPathHomes } from "../../../src/platform/manager/data/volumes/plan-path-homes.ts";
 import { pinnedReplicaWarnings } from "../../../src/platform/manager/data/volumes/replica-warnings.ts";
@@ -257,11 +257,11 @@ table(
 );
 
 table(
-  "the mounts from before 0.7.0",
-  (before: Service | undefined) => legacyMountsOf(db("/new").spec, before).legacyMounts?.sources,
+  "the mounts that fail over",
+  (before: Service | undefined) => failoverMountsOf(before).legacyMounts?.sources,
   {
     "are none for a new service": [undefined, []],
-    "are those of the stored spec at the first write": [db("/srv", legacy), ["/srv"]],
+    "stay those that the migration has listed": [db("/srv", legacy), ["/srv"]],
     "do not grow later": [db("/srv"), []],
   },
 );

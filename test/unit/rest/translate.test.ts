@@ -4,6 +4,7 @@ import { elapsedInWords } from "../../../src/base/elapsed.ts";
 import type { Config } from "../../../src/gen/skep/Config.ts";
 import type { ServiceSpec, ServiceSpecInput } from "../../../src/gen/skep/ServiceSpec.ts";
 import type { TaskSpecInput } from "../../../src/gen/skep/TaskSpec.ts";
+import { withDatabaseClassification } from "../../../src/model/database.ts";
 import { clusterSpecJson, readClusterSpec } from "../../../src/rest/translate/cluster/cluster.ts";
 import { configJson, readConfigSpec } from "../../../src/rest/translate/cluster/config.ts";
 import { nodeSpecJson, readNodeSpec } from "../../../src/rest/translate/cluster/node.ts";
@@ -188,7 +189,7 @@ describe("rest translation", () => {
     fc.assert(
       fc.property(serviceSpec, (spec) => {
         const back = readServiceSpec(sent(serviceSpecJson(spec)));
-        assert.deepEqual(plain(back), plain(spec));
+        assert.deepEqual(plain(withDatabaseClassification(back)), plain(spec));
       }),
       { numRuns: 150 },
     );

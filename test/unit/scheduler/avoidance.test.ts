@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { nodeFaultMessage } from "../../../src/api/syntax/node-fault-message.ts";
 import type { TaskInput } from "../../../src/gen/skep/Task.ts";
 import { nodeInfoOf } from "../../../src/scheduler/node-info.ts";
 import { schedule } from "../../../src/scheduler/schedule.ts";
@@ -19,7 +18,11 @@ function nodeIn(condition: Condition, index: number) {
     description: { resources: { nanoCpus: 4e9 }, pressure: { shortages } },
   });
   const seconds = nowSeconds - (condition === "rejected" ? 1 : 600);
-  const status = { state: "REJECTED", message: nodeFaultMessage, timestamp: { seconds } } as const;
+  const status = {
+    state: "REJECTED",
+    reason: { kind: "node-fault" },
+    timestamp: { seconds },
+  } as const;
   return nodeInfoOf(node, condition.startsWith("rejected") ? [aTask({ status })] : []);
 }
 

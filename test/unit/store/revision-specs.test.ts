@@ -45,7 +45,7 @@ describe("the log entry of a service with large revisions", () => {
     assert.deepEqual(applied(withRevisions(9)), revisionsWithSpecs(object));
   });
 
-  it("gives a shorter history to a manager that dropped the specs as an older version", () => {
+  it("gives a shorter history to a manager that lacks the omitted specs", () => {
     const numbers = applied(aService({ spec: largeSpec(9) })).map(({ number }) => number);
     assert.deepEqual(numbers, [9, 10]);
   });

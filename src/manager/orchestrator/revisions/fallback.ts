@@ -23,7 +23,7 @@ export function planFallback(service: Service, slots: readonly Slot[], nowMs: nu
   const provenAtMs = earliestProofMs(service, slots, nowMs);
   if (provenAtMs <= nowMs) {
     const specHistory = { ...specHistoryOf(service), fallback: null };
-    return [{ kind: "setSpecHistory", ...target, fields: { specHistory } }];
+    return [{ kind: "setSpecHistory", ...target, specHistory }];
   }
   const taskId = updateReasonOf(service)?.taskId ?? "";
   const slot = slots.find(({ tasks }) => tasks.some(({ id }) => id === taskId));

@@ -1,6 +1,5 @@
 import type { RevisionOutcome } from "../../../gen/skep/RevisionOutcome.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
-import { outcomesForOlderLeaders } from "../../../model/specs/older-versions/history-from-specs.ts";
 import {
   currentRevisionOf,
   revisionHistoryOf,
@@ -33,6 +32,5 @@ export function withOutcomes(service: Service, outcomes: Outcomes): Service {
     return withHistory(service, { ...history, revisions, lastScaling });
   }
   const revisionHistory = { ...history, revisions: history.revisions.with(-1, next) };
-  const specHistory = { ...specHistoryOf(service), ...outcomesForOlderLeaders(revisionHistory) };
-  return { ...service, revisionHistory, specHistory };
+  return { ...service, revisionHistory, specHistory: specHistoryOf(service) };
 }

@@ -18,7 +18,9 @@ export function mayReturnToPrevious(service: Service): boolean {
     return false;
   if (revisions.find(({ number }) => number === previous)?.hadBadResponses) return false;
   if (!previousWritesData(service)) return true;
-  if (current?.cause === "CAUSE_UPDATE" || !sameRevision(replaced.spec, service.previousSpec))
+  const replacedSpec =
+    replaced.spec ?? (replaced.number === previous ? service.previousSpec : null);
+  if (current?.cause === "CAUSE_UPDATE" || !sameRevision(replacedSpec, service.previousSpec))
     return false;
   if (current?.cause !== "CAUSE_ABANDONED_ROLLBACK") return true;
   // After an abandoned rollback, the previous spec is the older one. It is not started again if that would downgrade a

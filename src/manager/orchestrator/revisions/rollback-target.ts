@@ -5,7 +5,6 @@ import type { Scaling } from "../../../gen/skep/Scaling.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import { isJob } from "../../../model/service-mode.ts";
-import { outcomesForOlderLeaders } from "../../../model/specs/older-versions/history-from-specs.ts";
 import { sameRevision } from "../../../model/specs/same-specs.ts";
 import { specHistoryOf } from "../../../model/specs/spec-history.ts";
 
@@ -40,7 +39,7 @@ export function withHistory(service: Service, history: RevisionHistory): Service
       replicas === undefined ? previousSpec : { ...previousSpec, replicated: { replicas } },
     previousSpecVersion: previous === current ? service.previousSpecVersion : previous.specVersion,
     revisionHistory,
-    specHistory: { ...specHistoryOf(service), ...outcomesForOlderLeaders(revisionHistory) },
+    specHistory: specHistoryOf(service),
   };
 }
 

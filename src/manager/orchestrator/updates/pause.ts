@@ -3,7 +3,6 @@ import type { Task } from "../../../gen/skep/Task.ts";
 import { reasonOf } from "../../../model/reasons.ts";
 import type { Action } from "../actions.ts";
 import { planFallback } from "../revisions/fallback.ts";
-import { recoverRollbackTarget } from "../revisions/older-versions/lost-target.ts";
 import { planRecovery } from "../revisions/recovery.ts";
 import type { Slot } from "../slots.ts";
 import { createdAtMs, stopTask } from "../task-queries.ts";
@@ -39,7 +38,6 @@ export function planPause(service: Service, slots: readonly Slot[], nowMs: numbe
     ...unstarted.map(stopTask),
     ...planFallback(service, slots, nowMs),
     ...planRecovery(service, slots, nowMs),
-    ...recoverRollbackTarget(service, slots),
   ];
   return { actions, held, alternation };
 }

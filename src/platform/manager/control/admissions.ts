@@ -1,6 +1,6 @@
 import type { Admission } from "../../../manager/control/admission.ts";
 import { checkUnused } from "../../../manager/control/secrets-and-configs.ts";
-import { legacyMountsOf } from "../../../model/host-paths/older-versions/legacy-mounts.ts";
+import { failoverMountsOf } from "../../../model/host-paths/failover-mounts.ts";
 import { dataOwnerNamed } from "../../../model/managed/records.ts";
 import { nameOf } from "../../../model/object-name.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
@@ -58,7 +58,7 @@ const volumes: Admission = {
   record: (tx, service, { stored }) => ({
     warnings: volumeWarnings(tx, service, stored?.spec ?? null),
     ...appliedVolumesOf(service.spec, stored),
-    ...legacyMountsOf(service.spec, stored ?? dataOwnerNamed(tx, nameOf(service))),
+    ...failoverMountsOf(stored ?? dataOwnerNamed(tx, nameOf(service))),
     ...(stored ? {} : inheritedState(tx, nameOf(service))),
   }),
   recordRemoval: rememberRemoval,

@@ -20,6 +20,7 @@ import { trafficWarnings } from "../../../manager/control/write-service.ts";
 import type { DecisionContext } from "../../../manager/orchestrator/new-task.ts";
 import { nodesOf } from "../../../manager/orchestrator/node-list.ts";
 import { reconcileService } from "../../../manager/orchestrator/reconcile-service.ts";
+import { firstHistory } from "../../../manager/orchestrator/revisions/next-history.ts";
 import { isPaused } from "../../../manager/orchestrator/update-status.ts";
 import { stayingTasks } from "../../../manager/orchestrator/updates/staying-tasks.ts";
 import { withDatabaseClassification } from "../../../model/database.ts";
@@ -28,6 +29,7 @@ import { withStoredLogin } from "../../../model/images/stored-login.ts";
 import { specName } from "../../../model/object-name.ts";
 import { templateLimits } from "../../../model/placeholder.ts";
 import { proxyGapWarnings } from "../../../model/proxy-gap.ts";
+import { withPreviewedSpec } from "../../../model/specs/revisions.ts";
 import { sameServiceSpec } from "../../../model/specs/same-specs.ts";
 import { atLeast } from "../../../model/task-state.ts";
 import { validateServiceSpec } from "../../../model/validate/service.ts";
@@ -204,23 +206,18 @@ function simulateService(
   existing: Service | undefined,
   context: DecisionContext,
 ): Service {
-  const specVersion = { index: Number.MAX_SAFE_INTEGER };
   if (existing !== undefined) {
     // `startedAs` holds the settings of a scheduled job's current run. Clear it to preview the next run.
     const jobStatus = existing.jobStatus && { ...existing.jobStatus, startedAs: null };
-    return {
-      ...existing,
-      spec,
-      previousSpec: existing.spec,
-      revisionHistory: null,
-      specVersion,
-      updateStatus: null,
-      jobStatus,
-    };
+    return { ...withPreviewedSpec(existing, spec), updateStatus: null, jobStatus };
   }
-  const jobStatus = { jobIteration: { index: 0 } };
+  const fields = {
+    specVersion: { index: Number.MAX_SAFE_INTEGER },
+    jobStatus: { jobIteration: { index: 0 } },
+    revisionHistory: firstHistory(context),
+  };
   // The round trip through the codec fills in the defaults of all other fields.
-  return codec.decode(codec.encode({ id: context.newId(), spec, specVersion, jobStatus }));
+  return codec.decode(codec.encode({ id: context.newId(), spec, ...fields }));
 }
 
 function validationErrorOf(

@@ -92,7 +92,7 @@ export function registryPins({ view, imageInventory }: TagContext, name: string)
   });
 }
 
-// Only a leader of an older version leaves tags without a record.
+// A tag lacks its record only while `migrations/tag-records.ts` compares it with others.
 function learnedAtMs({ tag }: TagClaim): number {
   return tag.record?.learnedAtMs ?? tag.atMs;
 }

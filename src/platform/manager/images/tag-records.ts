@@ -10,7 +10,6 @@ import {
   reportedTagTimeMs,
   withTagRecords,
 } from "./new-records.ts";
-import { migrateTagRecords } from "./older-versions/unrecorded-tags.ts";
 import type { TagContext } from "./tag-claims.ts";
 
 /**
@@ -19,10 +18,9 @@ import type { TagContext } from "./tag-claims.ts";
  */
 export function applyNodeDescription(
   context: TagContext,
-  stored: Node,
+  node: Node,
   description: NodeDescription,
 ): Node {
-  const node = migrateTagRecords(context, stored);
   const inventory = node.description?.images;
   const known = new Map(
     inventory?.images.flatMap((image) => image.tags.map((tag) => [keyOf(image, tag), tag.record])),

@@ -16,6 +16,7 @@ import { withStoredLogin } from "../../../model/images/stored-login.ts";
 import { scheduleOf } from "../../../model/job-schedule.ts";
 import { hasSucceeded, stackOfSpec } from "../../../model/releases.ts";
 import { desiredReplicas, isJob, serviceModeOf } from "../../../model/service-mode.ts";
+import { withPreviewedSpec } from "../../../model/specs/revisions.ts";
 import { sameEndpoint, sameRuntimeSpec, sameServiceSpec } from "../../../model/specs/same-specs.ts";
 import { messageCodec } from "../../../rpc/load-proto.ts";
 import type { StoreView, Transaction } from "../../../store/store-view.ts";
@@ -235,15 +236,7 @@ function hasDoneWork(view: StoreView, service: Service, spec: ServiceSpec): bool
 }
 
 function keepsTasks(view: StoreView, service: Service, spec: ServiceSpec): boolean {
-  // No task has this spec version, which forces a comparison by spec content.
-  const specVersion = { index: Number.MAX_SAFE_INTEGER };
-  const updated = {
-    ...service,
-    spec,
-    specVersion,
-    previousSpec: service.spec,
-    revisionHistory: null,
-  };
+  const updated = withPreviewedSpec(service, spec);
   const tasks = desiredSlots(view, service).slots.flatMap((slot) => slot.tasks);
   return tasks.length > 0 && stayingTasks(updated, tasks, nodesOf(view)).size === tasks.length;
 }

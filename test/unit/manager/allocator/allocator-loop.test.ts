@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import type { TaskReasonInfo } from "../../../../src/api/syntax/reasons/kinds.ts";
 import { must } from "../../../../src/base/assert.ts";
 import { ClusterError } from "../../../../src/base/errors.ts";
 import { type Logger, silentLogger } from "../../../../src/base/log.ts";
@@ -6,7 +7,7 @@ import type { EndpointSpecInput } from "../../../../src/gen/skep/EndpointSpec.ts
 import type { NetworkSpecInput } from "../../../../src/gen/skep/NetworkSpec.ts";
 import type { Task, TaskInput } from "../../../../src/gen/skep/Task.ts";
 import { startAllocator } from "../../../../src/manager/allocator/allocator-loop.ts";
-import { evictedMessage } from "../../../../src/model/may-still-run.ts";
+import { withReason } from "../../../../src/model/reasons.ts";
 import type { Store } from "../../../../src/store/store.ts";
 import {
   aCluster,
@@ -138,8 +139,9 @@ class World {
   }
 }
 
-function ended(task: Task, state: "SHUTDOWN" | "REJECTED", message = ""): Partial<Task> {
-  return { desiredState: "SHUTDOWN", status: { ...must(task.status, "status"), state, message } };
+function ended(task: Task, state: "SHUTDOWN" | "REJECTED", reason?: TaskReasonInfo): Partial<Task> {
+  const status = withReason({ ...must(task.status, "status"), state }, reason);
+  return { desiredState: "SHUTDOWN", status };
 }
 
 describe("the allocator", () => {
@@ -285,9 +287,9 @@ describe("the allocator", () => {
     const [address] = world.addresses("t1");
     await world.changeTask("t1", { desiredState: "SHUTDOWN" });
     assert.equal(world.task("t5").status?.state, "NEW", "t1 may still be running");
-    await world.changeTask("t1", ended(world.task("t1"), "REJECTED", evictedMessage));
+    await world.changeTask("t1", ended(world.task("t1"), "REJECTED", { kind: "evicted" }));
     assert.equal(world.task("t5").status?.state, "NEW", "nobody has said that t1 stopped");
-    await world.changeTask("t1", ended(world.task("t1"), "REJECTED", "stopped"));
+    await world.changeTask("t1", ended(world.task("t1"), "REJECTED"));
     assert.deepEqual(world.addresses("t5"), [address]);
     await world.stop();
   });

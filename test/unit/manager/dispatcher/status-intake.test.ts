@@ -77,7 +77,12 @@ describe("the status that a node reports for a task", () => {
   }
 
   it("is added once when the manager had rejected the task", () => {
-    const rejected = status({ state: "REJECTED", message: evictedMessage, err: evictedMessage });
+    const rejected = status({
+      state: "REJECTED",
+      message: evictedMessage,
+      err: evictedMessage,
+      reason: { kind: "evicted" },
+    });
     const saidOf = (before: TaskStatus, said: TaskStatusInput) =>
       nextStatus(aTask({ status: before }), "node1", status(said), by);
     assert.equal(saidOf(rejected, { state: "RUNNING", message: "started" }), undefined);

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { nodeFaultMessage } from "../../../../src/api/syntax/node-fault-message.ts";
 import type { MountInput } from "../../../../src/gen/skep/Mount.ts";
 import type { NodeInput } from "../../../../src/gen/skep/Node.ts";
 import type { PathKind } from "../../../../src/gen/skep/PathKind.ts";
@@ -19,7 +18,7 @@ interface Given {
   readonly faults?: number;
 }
 
-const nodeFault = { state: "REJECTED", message: nodeFaultMessage } as const;
+const nodeFault = { state: "REJECTED", reason: { kind: "node-fault" } } as const;
 const mounting = (mount: MountInput = {}): ServiceSpecInput => ({
   task: { container: { mounts: [{ type: "VOLUME", source: "data", target: "/data", ...mount }] } },
 });

@@ -1,14 +1,12 @@
 import assert from "node:assert/strict";
 import type { RevisionCause } from "../../../../src/gen/skep/RevisionCause.ts";
-import type { ServiceInput } from "../../../../src/gen/skep/Service.ts";
 import type { Task, TaskInput } from "../../../../src/gen/skep/Task.ts";
 import { endpointOfTask } from "../../../../src/manager/allocator/allocate-task.ts";
 import { reconcileService } from "../../../../src/manager/orchestrator/reconcile-service.ts";
-import { recoverRollbackTarget } from "../../../../src/manager/orchestrator/revisions/older-versions/lost-target.ts";
 import { fillSlots } from "../../../../src/manager/orchestrator/updates/added-slots.ts";
 import { aNode, aServiceSpec, aTaskSpec } from "../../../support/fakes/builders.ts";
 import { aHost } from "../../../support/fakes/states.ts";
-import { having, table } from "../../../support/tables.ts";
+import { table } from "../../../support/tables.ts";
 import {
   atHundred,
   attempts,
@@ -17,7 +15,6 @@ import {
   ended,
   held,
   inWords,
-  newSpec,
   next,
   noRestart,
   old,
@@ -67,28 +64,6 @@ table(
       { tasks: crashLoop, service: { ...paused, previousSpec: withData } },
       "create v2 in 3 RUNNING",
     ],
-  },
-);
-
-const overwritten = {
-  ...paused,
-  previousSpec: aServiceSpec({ task: newSpec }),
-  previousSpecVersion: { index: 2 },
-};
-
-table(
-  "the rollback target that an older leader has stored",
-  (given: ServiceInput) => {
-    const { service, slots } = staged({ tasks: [old(2)], service: given });
-    return recoverRollbackTarget(service, slots);
-  },
-  {
-    "is recovered from a running task": [
-      overwritten,
-      having([{ fields: { previousSpec: { task: old(2).spec } } }]),
-    ],
-    "stays if that task has it": [{ ...paused, ...fromFirst }, []],
-    "stays once it is recorded": [{ ...overwritten, specHistory: {} }, []],
   },
 );
 

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { nodeFaultMessage } from "../../../../src/api/syntax/node-fault-message.ts";
 import type { Task, TaskInput } from "../../../../src/gen/skep/Task.ts";
 import type { TaskState } from "../../../../src/gen/skep/TaskState.ts";
 import {
@@ -7,7 +6,6 @@ import {
   promotionTimeMs,
   replacementTimeMs,
 } from "../../../../src/manager/orchestrator/restart-policy.ts";
-import { evictedMessage } from "../../../../src/model/may-still-run.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
 import { aNode, aTask, aTaskSpec } from "../../../support/fakes/builders.ts";
 
@@ -32,7 +30,7 @@ describe("mayRestart after a fault of the node, with the policy none", () => {
     it(name, () => {
       const task = aTask({
         spec: aTaskSpec({ restart: { condition: "RESTART_NONE" } }),
-        status: { state: "REJECTED", message: nodeFaultMessage, runningAt },
+        status: { state: "REJECTED", reason: { kind: "node-fault" }, runningAt },
       });
       assert.equal(mayRestart(task, [task]), want);
     });
@@ -191,7 +189,11 @@ describe("promotionTimeMs", () => {
       before: made(0, "REJECTED", 9, {
         ...other,
         spec: aTaskSpec({ container: { stopGracePeriod: { seconds: 600 } } }),
-        status: { state: "REJECTED", message: evictedMessage, timestamp: toTimestamp(t0 + 10_000) },
+        status: {
+          state: "REJECTED",
+          reason: { kind: "evicted" },
+          timestamp: toTimestamp(t0 + 10_000),
+        },
       }),
       wantMs: 665_000,
     },

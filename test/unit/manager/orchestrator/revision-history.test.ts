@@ -12,11 +12,7 @@ import {
 } from "../../../../src/manager/orchestrator/revisions/replace-spec.ts";
 import { mayReturnToPrevious } from "../../../../src/manager/orchestrator/revisions/return-to-previous.ts";
 import { failUpdate } from "../../../../src/manager/orchestrator/update-status.ts";
-import {
-  currentRevisionOf,
-  revisionsWithSpecs,
-  specAfterRollback,
-} from "../../../../src/model/specs/revisions.ts";
+import { currentRevisionOf, revisionsWithSpecs } from "../../../../src/model/specs/revisions.ts";
 import { aService, aServiceSpec } from "../../../support/fakes/builders.ts";
 import { refused, table } from "../../../support/tables.ts";
 
@@ -210,26 +206,13 @@ describe("a long history", () => {
     const request = { authorizedTarget: 2 };
     assert.throws(() => rollbackSpecOf(afterSteps(["v1", "v2"]), request), /out of sequence/);
   });
-
-  it("gives an older leader the same target, and gets it back from that", () => {
-    for (const steps of [
-      ["v1", "v2"],
-      ["v1", "bad"],
-      ["v1", "bad", "rollback"],
-      ["v1", "v2", 5],
-    ]) {
-      const service = afterSteps(steps);
-      const rewritten = { ...service, revisionHistory: null };
-      assert.deepEqual(specAfterRollback(rewritten), specAfterRollback(service), steps.join());
-    }
-  });
 });
 
 const failedUpdate = { updateStatus: { state: "UPDATE_PAUSED" } } as const;
 const stable = { outcome: "SPEC_STABLE", previousOutcome: "SPEC_STABLE" } as const;
 
 table(
-  "the history of a service that an older leader has stored, and its rollback",
+  "the history of a service that was stored without revisions, and its rollback",
   (given: ServiceInput) => {
     const service = aService({ spec: version("v2"), previousSpec: version("v1"), ...given });
     return `${historyText(service)}: ${describeSpec(rollbackSpecOf(service).spec)}`;

@@ -41,7 +41,7 @@ export const stopping = { desiredState: "SHUTDOWN" } as const;
 export const held = { desiredState: "READY" } as const;
 export const unplaced = {
   nodeId: "",
-  status: { state: "PENDING", err: "no suitable node" },
+  status: { state: "PENDING", err: "no suitable node", reason: { kind: "no-node" } },
 } as const;
 
 /** The status of a task since `seconds`. It has run only if `ranAt` is given. */

@@ -4,7 +4,7 @@ import type { Node } from "../../../../../src/gen/skep/Node.ts";
 import type { SavedImageInput } from "../../../../../src/gen/skep/SavedImage.ts";
 import type { ServiceInput } from "../../../../../src/gen/skep/Service.ts";
 import { ClusterImageInventory } from "../../../../../src/platform/manager/images/image-inventory.ts";
-import { tagUpgrader } from "../../../../../src/platform/manager/images/older-versions/unrecorded-tags.ts";
+import { tagRecordMigrations } from "../../../../../src/platform/manager/images/migrations/tag-records.ts";
 import {
   pulledCopies,
   pulledDigestFor,
@@ -64,23 +64,21 @@ table(
 table(
   "the upgrade of tags without a record",
   (nodes: Node[]) => {
-    const [tx, upgrader] = [stateWith({ node: nodes }), tagUpgrader()];
-    const keys = [...upgrader.allKeys(tx)];
-    const { changes } = upgrader.reconcile(tx, "w1", { nowMs, newId: () => "" });
+    const tx = stateWith({ node: nodes });
+    const changes = tagRecordMigrations(tx, nowMs);
     for (const change of changes) change(tx);
-    return { keys, changes, record: recordOn(tx.get("node", "w1")) };
+    return { changes, record: recordOn(tx.get("node", "w1")) };
   },
   {
     "takes the node's date": [
       [node("w1", [made("a", 5)])],
-      having({ keys: ["w1"], record: { learnedAtMs: 5, makerId: "w1" } }),
+      having({ record: { learnedAtMs: 5, makerId: "w1" } }),
     ],
     "distrusts a date far ahead": [
       [node("w1", [made("a", 3_600_000)])],
       having({ record: { learnedAtMs: 0 } }),
     ],
-    "passes over a node without tags": [[node("w1")], having({ keys: [], changes: [] })],
-    "passes over a removed node": [[], having({ changes: [] })],
+    "passes over a node without tags": [[node("w1")], having({ changes: [] })],
     "does not take a copy for a build": [
       [node("w1", [copied("a", 5)])],
       having({ record: { makerId: "", wasTrusted: true } }),

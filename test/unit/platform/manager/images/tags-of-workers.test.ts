@@ -3,7 +3,7 @@ import { must } from "../../../../../src/base/assert.ts";
 import type { HeldImageInput } from "../../../../../src/gen/skep/HeldImage.ts";
 import type { Node } from "../../../../../src/gen/skep/Node.ts";
 import { ClusterImageInventory } from "../../../../../src/platform/manager/images/image-inventory.ts";
-import { migrateTagRecords } from "../../../../../src/platform/manager/images/older-versions/unrecorded-tags.ts";
+import { migrateTagRecords } from "../../../../../src/platform/manager/images/migrations/tag-records.ts";
 import { resolveTag } from "../../../../../src/platform/manager/images/resolve-tag.ts";
 import { applyNodeDescription } from "../../../../../src/platform/manager/images/tag-records.ts";
 import { tagsLabelOf } from "../../../../../src/platform/manager/images/tag-rights.ts";

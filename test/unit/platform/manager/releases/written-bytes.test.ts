@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../../src/base/assert.ts";
-import { aNode } from "../../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../../support/fakes/memory-proposer.ts";
 import { ReleaseCluster, step } from "./release-cluster.ts";
 
@@ -26,16 +25,6 @@ async function bytesPerService(count: number, lastImage: string, state: string):
   return (cluster.memory.proposer.bytes - before) / count;
 }
 
-function withManager(version: string): ReleaseCluster {
-  const cluster = new ReleaseCluster();
-  const description = { features: [], engine: { engineVersion: `28.2.2+skep.${version}` } };
-  cluster.memory.seed("node", aNode({ id: "manager", role: "MANAGER", description }));
-  return cluster;
-}
-
-const usesPatches = ({ view }: ReleaseCluster) =>
-  must(view.cluster(), "the cluster").features.includes("release-patches");
-
 describe("what a release writes to the log", () => {
   for (const [image, state] of [
     ["web:1", "RELEASE_DEPLOYED"],
@@ -48,30 +37,25 @@ describe("what a release writes to the log", () => {
     });
   }
 
-  it("is whole beside an older manager, and gives the same releases either way", async () => {
-    const [older, newer] = [withManager("0.3.0"), withManager("0.4.0")];
-    for (const cluster of [older, newer]) {
-      await cluster.deploy(chain(10, "a"));
-      await cluster.control.createService({ spec: must(step("stray", "web:1").spec, "a spec") });
-      await cluster.request(chain(10, "b", "bad:1"));
-      await cluster.run(9);
-    }
-    assert.deepEqual([usesPatches(older), usesPatches(newer)], [false, true]);
-    assert.ok(older.memory.proposer.bytes > 1.5 * newer.memory.proposer.bytes);
-    assert.equal(newer.releases[0]?.state, "RELEASE_DEPLOYING");
-    assert.match(String(newer.releases[0]?.warnings?.texts), /shop_stray/);
-    assert.deepEqual(newer.releases, older.releases);
+  it("gives whole releases, also in a snapshot", async () => {
+    const cluster = new ReleaseCluster();
+    await cluster.deploy(chain(10, "a"));
+    await cluster.control.createService({ spec: must(step("stray", "web:1").spec, "a spec") });
+    const request = chain(10, "b", "bad:1");
+    await cluster.request(request);
+    await cluster.run(9);
+    const release = must(cluster.releases[0], "the release");
+    assert.equal(release.state, "RELEASE_DEPLOYING");
+    assert.match(String(release.warnings?.texts), /shop_stray/);
+    assert.equal(release.origin?.compose, request.origin.compose);
+    assert.deepEqual(
+      release.steps.map(({ name }) => name),
+      request.services.map((_, at) => `shop_s${at}`),
+    );
 
     const { store } = createMemoryStore();
-    await store.stateMachine.restore(newer.memory.store.stateMachine.snapshot());
-    assert.deepEqual(store.view().get("release", "shop/2"), newer.releases[0]);
-    assert.deepEqual(await newer.finish(), await older.finish());
-  });
-
-  it("leaves the way to an older version open after a small deploy or a dry run", async () => {
-    const cluster = new ReleaseCluster();
-    await cluster.request({ ...chain(10, "a"), isDryRun: true });
-    await cluster.request(chain(9, "a"));
-    assert.equal(usesPatches(cluster), false);
+    await store.stateMachine.restore(cluster.memory.store.stateMachine.snapshot());
+    assert.deepEqual(store.view().get("release", "shop/2"), release);
+    assert.equal((await cluster.finish()).state, "RELEASE_FAILED");
   });
 });

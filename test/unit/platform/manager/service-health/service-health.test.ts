@@ -6,12 +6,7 @@ import type { ServiceInput } from "../../../../../src/gen/skep/Service.ts";
 import type { Task, TaskInput } from "../../../../../src/gen/skep/Task.ts";
 import { applyPreflightStatus } from "../../../../../src/manager/dispatcher/preflight-index.ts";
 import { hasClaim } from "../../../../../src/model/claim.ts";
-import {
-  reasonOf,
-  updateState,
-  userRequestReason,
-  waitReasonOf,
-} from "../../../../../src/model/reasons.ts";
+import { updateState, userRequestReason, waitReasonOf } from "../../../../../src/model/reasons.ts";
 import { evaluateGoal } from "../../../../../src/platform/manager/releases/evaluate-step.ts";
 import { evaluateService } from "../../../../../src/platform/manager/service-health/evaluate-service.ts";
 import { faultText } from "../../../../../src/platform/manager/service-health/texts.ts";
@@ -204,24 +199,7 @@ describe("a service without a task", () => {
 });
 
 describe("reasons", () => {
-  it("are read from the texts of older nodes", () => {
-    const older = [
-      task("NEW", 1, "network n: no free address in 10.0.0.0/29 or 10.0.1.0/29, all 10 are in use"),
-      task("PENDING", 1, "no suitable node (insufficient resources on 1 node)"),
-      task("PENDING", 1, "volume data is moving to node w2: 1MB of 9MB"),
-      task("PREPARING", 1, "pulling 1MB/9MB, stalled"),
-      task("REJECTED", 1, "volume data cannot be mounted"),
-    ];
-    assert.deepEqual(older.map(reasonOf), [
-      { kind: "allocation", fullSubnets: ["10.0.0.0/29", "10.0.1.0/29"] },
-      { kind: "no-node" },
-      { kind: "volume-transfer" },
-      { kind: "pull-stalled" },
-      undefined,
-    ]);
-  });
-
-  it("of updates outlast an older manager, which keeps only their text", () => {
+  it("of updates are stated in their texts too", () => {
     const failed = { kind: "task-failed", taskId: "t1", detail: "" } as const;
     for (const state of ["UPDATE_PAUSED", "ROLLBACK_STARTED", "ROLLBACK_PAUSED"] as const)
       for (const reason of [

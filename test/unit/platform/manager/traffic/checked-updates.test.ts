@@ -114,10 +114,20 @@ describe("an update that is judged by traffic", () => {
     assert.equal(cluster.state, "ROLLBACK_COMPLETED");
   });
 
-  it("pauses if the previous spec has the same tasks", () => {
+  it("is rolled back to the stable spec although it was scaled meanwhile", () => {
     const cluster = deployed("bad", { replicas: 3 });
     cluster.run(3);
     cluster.deploy("bad", { replicas: 4 });
+    cluster.finish();
+    assert.deepEqual([cluster.state, ...new Set(cluster.inRotation)], ["ROLLBACK_COMPLETED", "v1"]);
+  });
+
+  it("pauses if the previous spec has the same tasks", () => {
+    const cluster = new RoutedCluster({ replicas: 3 });
+    cluster.errorShare = ({ spec }) => spec?.forceUpdate ?? 0;
+    cluster.run(10);
+    const { spec } = cluster.service;
+    cluster.updateSpec({ ...spec, task: { ...spec?.task, forceUpdate: 1 } });
     cluster.finish();
     assert.equal(cluster.state, "UPDATE_PAUSED");
   });
@@ -184,12 +194,15 @@ describe("a canary", () => {
     assert.deepEqual([cluster.state, cluster.inRotation], ["UPDATE_PAUSED", ["v1"]]);
   });
 
-  it("fails again if the service is changed during that pause", () => {
+  it("is replaced, and fails again, if the service is changed during that pause", () => {
     const cluster = deployed("bad", { replicas: 2, canary: "10%", update: pause });
     cluster.finish();
     cluster.run(1);
+    const firstCanary = cluster.service.updateStatus?.reason?.taskId;
     cluster.deploy("bad", { canary: "20%" });
-    assert.ok(cluster.finish() < 3);
+    cluster.finish();
+    const { kind, taskId } = cluster.service.updateStatus?.reason ?? {};
+    assert.deepEqual([kind, taskId === firstCanary], ["bad-answers", false]);
     assert.deepEqual([cluster.state, cluster.inRotation], ["UPDATE_PAUSED", ["v1", "v1"]]);
   });
 

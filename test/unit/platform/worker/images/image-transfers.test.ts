@@ -2,10 +2,11 @@ import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
 import { pullNote, type Transfer } from "../../../../../src/api/syntax/pull-note.ts";
 import { taskReasonFromTexts } from "../../../../../src/api/syntax/reasons/from-texts.ts";
-import { isPull } from "../../../../../src/api/syntax/reasons/kinds.ts";
+import { isPull, type TaskReasonInfo } from "../../../../../src/api/syntax/reasons/kinds.ts";
 import { must } from "../../../../../src/base/assert.ts";
 import { ClusterError } from "../../../../../src/base/errors.ts";
 import { silentLogger } from "../../../../../src/base/log.ts";
+import { withReason } from "../../../../../src/model/reasons.ts";
 import { ImagePrefetcher } from "../../../../../src/platform/worker/images/image-prefetcher.ts";
 import { ImageReplicator } from "../../../../../src/platform/worker/images/image-replicator.ts";
 import { PullNotes } from "../../../../../src/platform/worker/images/pull-notes.ts";
@@ -54,9 +55,10 @@ describe("PullNotes", () => {
       return { task, status: { ...must(task.status, "a status") } };
     });
     const shown: string[] = [];
-    const show = (id: string, note: string): void => {
+    const show = (id: string, note: string, reason?: TaskReasonInfo): void => {
       shown.push(note);
-      must(states[Number(id)], "a task").status.err = note;
+      const state = must(states[Number(id)], "a task");
+      state.status = withReason({ ...state.status, err: note }, reason);
     };
     const notes = new PullNotes({ transfers: () => transfers, tasks: () => states, show, clock });
     function transferFor(seconds: number): void {

@@ -1,17 +1,16 @@
-import type { Revision } from "../../../gen/skep/Revision.ts";
-import type { RevisionCause } from "../../../gen/skep/RevisionCause.ts";
-import type { RevisionHistory } from "../../../gen/skep/RevisionHistory.ts";
-import type { RevisionOutcome } from "../../../gen/skep/RevisionOutcome.ts";
-import type { Service } from "../../../gen/skep/Service.ts";
-import type { SpecHistory } from "../../../gen/skep/SpecHistory.ts";
-import { updateReasonOf } from "../../reasons.ts";
-import { newRevision } from "../new-revision.ts";
-import { sameRevision, sameRuntimeSpec } from "../same-specs.ts";
+import type { Revision } from "../../gen/skep/Revision.ts";
+import type { RevisionCause } from "../../gen/skep/RevisionCause.ts";
+import type { RevisionHistory } from "../../gen/skep/RevisionHistory.ts";
+import type { RevisionOutcome } from "../../gen/skep/RevisionOutcome.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import { updateReasonOf } from "../../model/reasons.ts";
+import { newRevision } from "../../model/specs/new-revision.ts";
+import { sameRevision, sameRuntimeSpec } from "../../model/specs/same-specs.ts";
 
-// Leaders up to 0.7.0 store no revisions, only the current and the previous spec. Version 0.7.0 also stores whether
+// Versions up to 0.7.0 stored no revisions, only the current and the previous spec. Version 0.7.0 also stored whether
 // these two have worked, in `specHistory`.
 
-/** A history of one or two revisions, from what an older leader has stored. */
+/** A history of one or two revisions, for a service that was stored without one. */
 export function historyFromSpecs(service: Service): RevisionHistory {
   const { spec, previousSpec, meta } = service;
   const current = currentFromStatus(service);
@@ -20,17 +19,18 @@ export function historyFromSpecs(service: Service): RevisionHistory {
   const isRestored = current.cause !== "CAUSE_UPDATE";
   if (previousSpec === null)
     return { ...history, revisions: [current], target: isRestored ? 1 : 0, previous: 0 };
-  const outcome = previousOutcomeOf(service);
+  const [outcome, isUsable] = [previousOutcomeOf(service), isPreviousSpecUsable(service)];
   if (sameRevision(previousSpec, spec)) {
     const only = outcome === "REVISION_COMPLETED" ? { ...current, outcome } : current;
     const [from, to] = [previousSpec.replicated?.replicas ?? 0, spec?.replicated?.replicas ?? 0];
     const lastScaling = from === to ? null : { revision: 1, from, to, outcome: only.outcome };
     const isRestart = !isRestored;
-    return { ...history, revisions: [only], lastScaling, target: 1, previous: 1, isRestart };
+    const previous = isUsable ? 1 : 0;
+    return { ...history, revisions: [only], lastScaling, target: 1, previous, isRestart };
   }
-  const isUsable = isPreviousSpecUsable(service);
+  // The revision's spec stays in `previousSpec` alone. Entries omit the specs that the leader's revisions have
+  // (`revision-specs.ts`), so a manager of 0.8.0, which holds the service unconverted, would never get this one.
   const earlier = newRevision(1, {
-    spec: previousSpec,
     specVersion: service.previousSpecVersion,
     // The revision may be younger than the service, but its own time was not stored.
     createdAt: meta?.createdAt ?? null,
@@ -47,27 +47,9 @@ export function historyFromSpecs(service: Service): RevisionHistory {
 }
 
 /** False if the previous spec has failed, or was rolled back before its update had finished. */
-export function isPreviousSpecUsable({ specHistory }: Service): boolean {
+function isPreviousSpecUsable({ specHistory }: Service): boolean {
   const outcome = specHistory?.previousOutcome;
   return outcome !== "SPEC_FAILED" && outcome !== "SPEC_UNFINISHED";
-}
-
-/** The fields by which a leader of 0.7.0 finds the same rollback target, should it take over. */
-export function outcomesForOlderLeaders(
-  history: RevisionHistory,
-): Pick<SpecHistory, "outcome" | "previousOutcome"> {
-  const specOutcomes = {
-    REVISION_OPEN: "SPEC_UNKNOWN",
-    REVISION_COMPLETED: "SPEC_STABLE",
-    REVISION_FAILED: "SPEC_FAILED",
-  } as const;
-  const { revisions, target, previous } = history;
-  const targetOutcome = revisions.find(({ number }) => number === target)?.outcome;
-  const usableOutcome = targetOutcome === "REVISION_COMPLETED" ? "SPEC_STABLE" : "SPEC_UNKNOWN";
-  return {
-    outcome: specOutcomes[revisions.at(-1)?.outcome ?? "REVISION_OPEN"],
-    previousOutcome: target === previous ? usableOutcome : "SPEC_FAILED",
-  };
 }
 
 function currentFromStatus(service: Service): Revision {

@@ -1,6 +1,6 @@
 import type { HeldTag } from "../../../../gen/skep/HeldTag.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
-import type { Reconciler } from "../../../../store/reconcile-loop.ts";
+import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { ClusterImageInventory } from "../image-inventory.ts";
 import {
   recordCreatedBy,
@@ -12,9 +12,19 @@ import {
 import type { TagContext } from "../tag-claims.ts";
 import { tagsLabel, tagsLabelOf } from "../tag-rights.ts";
 
+/** The writes that give the tags of all nodes their records, also those of nodes that are down. */
+export function tagRecordMigrations(view: StoreView, nowMs: number): ((tx: Transaction) => void)[] {
+  const imageInventory = new ClusterImageInventory();
+  const nodes = [...view.all("node")].filter((node) => tagsWithoutRecord(node).length > 0);
+  return nodes.map(({ id }) => (tx) => {
+    const node = tx.get("node", id);
+    if (node) tx.update("node", migrateTagRecords({ view: tx, imageInventory, nowMs }, node));
+  });
+}
+
 /**
- * Migration: adds provenance records to image tags stored by an older leader. Older versions trust all workers, so a
- * worker that has created tags is labelled as trusted.
+ * Adds provenance records to the image tags that were stored without them. The versions that stored those trusted all
+ * workers, so a worker that has created tags is labelled as trusted.
  */
 export function migrateTagRecords(context: TagContext, node: Node): Node {
   const old = tagsWithoutRecord(node);
@@ -33,26 +43,6 @@ export function migrateTagRecords(context: TagContext, node: Node): Node {
   const { name = "", labels = {} } = node.spec.annotations ?? {};
   const annotations = { name, labels: { ...labels, [tagsLabel]: "trust" } };
   return { ...migrated, spec: { ...node.spec, annotations }, specVersion: null };
-}
-
-/** Migrates all nodes, including those that are down, when this manager becomes the leader. */
-export function tagUpgrader(): Reconciler {
-  const imageInventory = new ClusterImageInventory();
-  return {
-    name: "tags",
-    keysOf: () => [],
-    allKeys: (view) =>
-      [...view.all("node")]
-        .filter((node) => tagsWithoutRecord(node).length > 0)
-        .map(({ id }) => id),
-    reconcile(view, id, { nowMs }) {
-      const node = view.get("node", id);
-      const next = node && migrateTagRecords({ view, imageInventory, nowMs }, node);
-      return {
-        changes: next === undefined || next === node ? [] : [(tx) => tx.update("node", next)],
-      };
-    },
-  };
 }
 
 function tagsWithoutRecord({ description }: Node): HeldTag[] {
