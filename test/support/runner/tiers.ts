@@ -67,6 +67,7 @@ export const ciFiles = [
   "integration/services/service-exec",
   "integration/services/service-logs",
   "integration/upgrades/features",
+  "integration/upgrades/leader-last",
   "integration/upgrades/previous-release",
   "integration/upgrades/previous-script",
   "integration/volumes/simulated-scenarios",
