@@ -62,7 +62,6 @@ export interface TransferStartedJson {
   TransferID: string;
   /** The IDs of all volumes that take part. */
   Volumes: string[];
-  Warning?: string;
 }
 
 /** The response of DELETE /swarm/volumes/{name} and POST /swarm/volumes/prune. */

@@ -56,7 +56,6 @@ async function transfer(
   const { copy, empty, alone } = options;
   const query = { node: await nodeRefOf(session, node), copy, empty, alone };
   const started = await session.client.clusterVolumes[verb](name, query);
-  if (started.Warning !== undefined) session.warn(started.Warning);
   if (started.TransferID === "") {
     // No transfer was needed, so just show where the volume is.
     if (options.quiet === true) return [];

@@ -80,7 +80,7 @@ export class Allocator {
       for (const object of view.all(table)) this.#dirty[table].add(object.id);
     }
     // Stopped tasks can keep their addresses for `forwarding`. Move these tasks to the end of the set, so that they
-    // lose any conflict: a leader running an older version may have reassigned their addresses.
+    // lose any conflict: in state that an earlier version has stored, their addresses may have been reassigned.
     for (const { id, forwarding } of view.all("task")) {
       if (forwarding && this.#dirty.task.delete(id)) this.#dirty.task.add(id);
     }

@@ -84,11 +84,10 @@ export class AssignmentFeed {
 
   /**
    * Streams assignment messages to the node until `signal` is aborted. A newer stream from the same node replaces this
-   * one. `supportsParts` is whether the node accepts a large message split into parts.
+   * one.
    */
   async run(
     nodeId: string,
-    supportsParts: boolean,
     write: (message: AssignmentsMessageInput) => Promise<void>,
     signal: AbortSignal,
   ): Promise<void> {
@@ -101,7 +100,7 @@ export class AssignmentFeed {
       for (let isFirst = true; !signal.aborted; isFirst = false) {
         const message = this.#nextMessage(subscriber.assignments, isFirst);
         if (message !== undefined) {
-          for (const part of splitAssignmentsMessage(message, supportsParts)) await write(part);
+          for (const part of splitAssignmentsMessage(message)) await write(part);
         }
         await subscriber.wakeup.wait(signal);
         if (!signal.aborted) await this.#batcher.waitForBatch();

@@ -226,15 +226,15 @@ export class Dispatcher {
     });
   }
 
-  /** Streams the node's assignments until its session ends. `takesParts` is whether it accepts split messages. */
+  /** Streams the node's assignments until its session ends. */
   async assignments(
     nodeId: string,
-    { sessionId, takesParts }: Pick<AssignmentsRequest, "sessionId" | "takesParts">,
+    { sessionId }: Pick<AssignmentsRequest, "sessionId">,
     write: (message: AssignmentsMessageInput) => Promise<void>,
     signal: AbortSignal,
   ): Promise<void> {
     const { ended } = this.sessions.check(nodeId, sessionId);
-    await this.#feed.run(nodeId, takesParts, write, anySignal(signal, ended.signal));
+    await this.#feed.run(nodeId, write, anySignal(signal, ended.signal));
     if (ended.signal.aborted) throw ended.signal.reason;
   }
 

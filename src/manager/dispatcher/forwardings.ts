@@ -3,7 +3,6 @@ import type { Logger } from "../../base/log.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { Store } from "../../store/store.ts";
 import type { Acknowledgements, PendingAcks } from "./acknowledgements.ts";
-import { tasksWithReassignedAddresses } from "./older-versions/displaced-tasks.ts";
 import { lacksAddress, withForwarding, withoutForwarding } from "./plan-forwarding.ts";
 
 /** Grace period for the last forwarded requests to finish. Also the interval at which awaited nodes are rechecked. */
@@ -40,18 +39,14 @@ export class Forwardings {
 
   /** Resumes the forwardings that previous leaders started. */
   async start(): Promise<void> {
-    const view = this.#deps.store.view();
-    const all = [...view.all("task")];
+    const all = [...this.#deps.store.view().all("task")];
     const tasks = all.filter(({ forwarding }) => forwarding);
     if (tasks.length === 0) return;
     const nodeIds = tasks.flatMap(({ forwarding }) => forwarding?.nodeIds ?? []);
     // Each node must acknowledge this leader's first message, which has sequence number 1.
     this.#add({ tasks, awaited: new Map(nodeIds.map((id) => [id, 1])) });
     // If a new task is waiting for an address, release all addresses.
-    const tasksToRelease = all.some(lacksAddress)
-      ? tasks
-      : tasksWithReassignedAddresses(view, tasks);
-    await this.#updateTasks(tasksToRelease, withoutForwarding);
+    if (all.some(lacksAddress)) await this.#updateTasks(tasks, withoutForwarding);
   }
 
   stop(): void {

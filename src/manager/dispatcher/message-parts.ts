@@ -1,15 +1,9 @@
-import type { Assignment } from "../../gen/skep/Assignment.ts";
 import type { AssignmentChange } from "../../gen/skep/AssignmentChange.ts";
 import type { AssignmentsMessage } from "../../gen/skep/AssignmentsMessage.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 
 /** Maximum size of a part, so that neither side spends long on one message. */
 const partBytesMax = 4 * 1024 * 1024;
-/**
- * Maximum size for nodes that apply each message separately. It is large, to get few messages, but well below the limit
- * of gRPC.
- */
-const wholeBytesMax = 48 * 1024 * 1024;
 /**
  * Upper bound for the size of an endpoint without its names. There may be very many endpoints, so they are not
  * measured.
@@ -24,21 +18,12 @@ const varintBytesMax = 10;
 /**
  * Splits a message that is too large. The parts of message 7 are numbered "7.1", "7.2" and so on, and the last one "7".
  * Nodes acknowledge only the last part, because only its number is an integer.
- *
- * A node that does not support parts applies the first one before it has the others, and a complete set removes
- * everything that it does not contain. So for such nodes the first part contains all tasks, and secrets and configs
- * come last. A task that starts in between fails because a file is missing, and is replaced.
  */
-export function splitAssignmentsMessage(
-  message: AssignmentsMessage,
-  supportsParts: boolean,
-): AssignmentsMessage[] {
-  const bytesMax = supportsParts ? partBytesMax : wholeBytesMax;
+export function splitAssignmentsMessage(message: AssignmentsMessage): AssignmentsMessage[] {
   let bytes = 0;
   for (const change of message.changes) bytes += bytesOf(change);
-  if (bytes <= bytesMax) return [message];
-  const isSplitSet = !supportsParts && message.type === "COMPLETE_SET";
-  const groups = groupBySize(isSplitSet ? filesLast(message.changes) : message.changes, bytesMax);
+  if (bytes <= partBytesMax) return [message];
+  const groups = groupBySize(message.changes);
   return groups.map((changes, index): AssignmentsMessage => {
     const isLast = index === groups.length - 1;
     const partSequence = (part: number): string => `${message.resultsIn}.${part + 1}`;
@@ -52,12 +37,12 @@ export function splitAssignmentsMessage(
   });
 }
 
-function groupBySize(changes: readonly AssignmentChange[], bytesMax: number): AssignmentChange[][] {
+function groupBySize(changes: readonly AssignmentChange[]): AssignmentChange[][] {
   const groups: AssignmentChange[][] = [];
   let bytes = Number.POSITIVE_INFINITY; // Makes the first change start a group.
   for (const change of changes) {
     const changeBytes = bytesOf(change);
-    if (bytes + changeBytes > bytesMax) {
+    if (bytes + changeBytes > partBytesMax) {
       groups.push([]);
       bytes = 0;
     }
@@ -65,17 +50,6 @@ function groupBySize(changes: readonly AssignmentChange[], bytesMax: number): As
     bytes += changeBytes;
   }
   return groups;
-}
-
-function filesLast(changes: readonly AssignmentChange[]): AssignmentChange[] {
-  return [
-    ...changes.filter(({ assignment }) => !isFile(assignment)),
-    ...changes.filter(({ assignment }) => isFile(assignment)),
-  ];
-}
-
-function isFile(assignment: Assignment | null): boolean {
-  return assignment?.item === "secret" || assignment?.item === "config";
 }
 
 function bytesOf({ assignment, action }: AssignmentChange): number {

@@ -33,7 +33,7 @@ function reachableAddress({ managerStatus }: Node, addr: string): string {
   return isLoopback(addr) && advertised !== "" ? splitHostPort(advertised, 0).host : addr;
 }
 
-/** The status message for a node that has closed its session itself. Older nodes never report `leftSwarm`. */
+/** The status message for a node that has closed its session itself. */
 export function leaveMessage(node: Node, leftSwarm: boolean): string {
   return node.description?.shuttingDown === true && !leftSwarm
     ? "the node's machine was shut down"

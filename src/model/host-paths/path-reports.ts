@@ -26,7 +26,7 @@ export function hasVisibleFilesAt(node: Node | undefined, path: string): boolean
   return hasFilesAt(node, path) && !pathReportOf(node, path)?.hasOnlyHiddenFiles;
 }
 
-/** Whether the node can be expected to report on host paths. Older versions do not. */
+/** Whether the node can be expected to report on host paths. */
 export function reportsHostPaths(node: Node): boolean {
   return node.status?.state !== "DOWN" && Boolean(inventoryOf(node)?.hostPaths);
 }

@@ -1,6 +1,6 @@
 /**
- * A volume copy, or the cluster's record of it. The generation is a counter that increases as the data changes. Older
- * nodes do not report one.
+ * A volume copy, or the cluster's record of it. The generation is a counter that increases as the data changes. A stored
+ * record may have none.
  */
 interface HasGeneration {
   readonly generation?: number;

@@ -108,7 +108,7 @@ export function chooseHome(view: VolumeView, volume: Volume, spec: TaskSpec | nu
     : { kind: "undecided", copies };
 }
 
-/** The nodes that are too old to report volumes. Excludes joining nodes, which have no description yet. */
+/** The nodes whose stored description has no volumes. Excludes joining nodes, which have no description yet. */
 export function nodesWithoutInventory(nodes: Iterable<Node>): Node[] {
   return [...nodes].filter((node) => node.description && inventoryOf(node) === undefined);
 }

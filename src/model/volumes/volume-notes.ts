@@ -43,7 +43,7 @@ export function ownDataText(name: string, project: string): string {
 export function undecidedNote({ id }: Volume, choice: HomeChoice): string | undefined {
   const advice = `choose with "skep volume use ${id} NODE", or add --empty for a new one`;
   if (choice.kind === "unknown") {
-    return `${volumeNotePrefix(id)} may be on ${nodeListText(choice.nodes)}, where Skep is too old to tell: upgrade it there, ${advice}`;
+    return `${volumeNotePrefix(id)} may be on ${nodeListText(choice.nodes)}, whose volumes are not known yet: start Skep there, ${advice}`;
   }
   if (choice.kind !== "undecided") return undefined;
   const { copies } = choice;

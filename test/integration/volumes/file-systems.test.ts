@@ -154,12 +154,12 @@ function describePreviousRelease(files: () => string[]): void {
   it(`moves to and from a node of ${previousRelease}, and restores its backups`, async () => {
     await changeVersion(cluster, nodeWith("ext4"), await releasedBuild(previousRelease));
     await skep(cluster.first, ...moveTo("btrfs"));
-    assert.doesNotMatch(await whenAccepted(...moveTo("ext4")), /not verified/);
+    await whenAccepted(...moveTo("ext4"));
     await assertValidOn("ext4", files());
     await skep(cluster.first, "volume", "backup", "data");
     await skep(cluster.first, ...restoreOn("xfs"));
     assert.deepEqual(filesOn("xfs", "restored"), files());
-    assert.doesNotMatch(await whenAccepted(...moveTo("xfs")), /not verified/);
+    await whenAccepted(...moveTo("xfs"));
     await assertValidOn("xfs", files());
   });
 }

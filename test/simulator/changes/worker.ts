@@ -42,7 +42,7 @@ export async function startWorker({ store, leadership }: SimLeader, clock: Clock
   };
   // Both end with the leader.
   void Promise.allSettled([
-    dispatcher.assignments(name, { sessionId: id, takesParts: true }, take, signal),
+    dispatcher.assignments(name, { sessionId: id }, take, signal),
     report(),
   ]);
 }

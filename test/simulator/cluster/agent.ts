@@ -148,12 +148,7 @@ export class SimAgent {
       session.process,
       session.over,
       (write, signal) =>
-        session.dispatcher.assignments(
-          this.name,
-          { sessionId: session.id, takesParts: true },
-          write,
-          signal,
-        ),
+        session.dispatcher.assignments(this.name, { sessionId: session.id }, write, signal),
       (message) => this.#take(message, session, clock),
     );
     try {

@@ -181,7 +181,7 @@ export class SimDaemon {
       this.#assign(this.#localized(codec.decode(codec.encode(message))));
       dispatcher.acknowledge(name, id, message.resultsIn ?? "");
     };
-    dispatcher.assignments(name, { sessionId: id, takesParts: true }, take, signal).then(end, end);
+    dispatcher.assignments(name, { sessionId: id }, take, signal).then(end, end);
     this.#describeAgain = () =>
       void travel()
         .then(() => dispatcher.updateDescription(name, id, this.#describe()))

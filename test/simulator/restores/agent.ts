@@ -131,7 +131,7 @@ export class Agent {
     const { manager, dispatcher, over } = session;
     if (session.id === "") {
       session.id = sessionId;
-      const request = { sessionId, takesParts: true };
+      const request = { sessionId };
       this.#streams.open(
         this.process,
         manager.process,

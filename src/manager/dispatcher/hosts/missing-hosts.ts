@@ -312,8 +312,7 @@ export class MissingHosts {
 
   #publishAbsentNodes(missing: readonly Node[]): void {
     const absent = missing
-      // Skip older nodes (which report no data paths): they would lose traffic for task addresses announced to them.
-      .filter(({ id, description }) => description?.dataPaths && this.#late.has(id))
+      .filter(({ id }) => this.#late.has(id))
       .filter(({ id, status }) => status?.hostAnswers || this.isHostResponding(id))
       .map(({ id }) => id);
     if (isDeepStrictEqual(absent, this.#absent)) return;

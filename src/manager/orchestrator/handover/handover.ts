@@ -32,7 +32,7 @@ export function keepsOldTaskRunning(old: Task, next: Task, startFirst: boolean):
 /**
  * Whether a start-first successor must be replaced by a stop-first one. The scheduler does not assign it while the old
  * task has the database's files open, and the old task does not stop before it runs. Such a successor comes from a
- * move, an older leader, or a spec that allowed a second writer.
+ * move, or from a spec that allowed a second writer.
  */
 export function mustBecomeStopFirst({ spec }: Service, next: Task): boolean {
   return (

@@ -4,7 +4,6 @@ import type { ListProblemsResponse } from "../../../gen/skep/ListProblemsRespons
 import type { ControlApi } from "../../../manager/control/control-api.ts";
 import type { Store } from "../../../store/store.ts";
 import type { OwnAddresses } from "../health/problems/address-changes.ts";
-import { listProblems } from "../health/problems/find-problems.ts";
 import { noLeaderProblem } from "../health/problems/node-problems.ts";
 import { withProblemTimes } from "../health/problems/problem-times.ts";
 import type { FrameTables } from "../monitoring/history/time-series/pieces.ts";
@@ -29,7 +28,7 @@ export function withLocalResponses(api: ControlApi, deps: LocalResponseDeps): Co
     getCurves: (request) =>
       deps.timeSeries ? queryTimeSeries(deps.timeSeries, request) : api.getCurves(request),
     listProblems: (request) => api.listProblems(request).catch(localProblemsFallback(deps)),
-    // Read-only users can inspect this node's containers even if the leader is missing or too old, so the list of
+    // Read-only users can inspect this node's containers even if the leader is missing, so the list of
     // values to redact must be available then too.
     listHiddenValues: async (request) => {
       const listLocal = () => listHidden(deps.store.view());
@@ -40,15 +39,9 @@ export function withLocalResponses(api: ControlApi, deps: LocalResponseDeps): Co
   };
 }
 
-/**
- * Handles a failed `listProblems` call. Reports an unreachable leader as a problem. If the leader is too old to
- * implement the call, computes the list from the local store.
- */
+/** Handles a failed `listProblems` call. Reports an unreachable leader as a problem. */
 function localProblemsFallback({ store, clock, leaderlessMs, self }: LocalResponseDeps) {
   return async (error: unknown): Promise<ListProblemsResponse> => {
-    if (isClusterError(error, "UNIMPLEMENTED")) {
-      return { problems: await listProblems(store.view(), clock) };
-    }
     if (!isClusterError(error, "NOT_LEADER", "UNAVAILABLE", "DEADLINE_EXCEEDED")) throw error;
     const sinceMs = clock.now() - (leaderlessMs?.() ?? 0);
     return {

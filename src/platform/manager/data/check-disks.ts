@@ -12,7 +12,7 @@ const pollOptions = {
 } as const;
 const failures = {
   down: "it is down",
-  silent: "it does not answer, or runs an older version of Skep",
+  silent: "it does not answer",
   slow: `it has not finished in ${pollOptions.workMs / 60_000} minutes`,
 };
 const textMax = 300;

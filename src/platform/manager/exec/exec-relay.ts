@@ -81,10 +81,7 @@ export class ExecRelay {
     this.#wakeSession(nodeId);
     const timer = clock.setTimer(takeTimeoutMs, () => {
       if (relayed.toNode !== undefined) return;
-      fail(
-        relayed,
-        `node ${nodeName} does not answer: it is down, or runs an older version of Skep`,
-      );
+      fail(relayed, `node ${nodeName} does not answer`);
     });
     await firstAbort(signal, relayed.ended.signal);
     timer.cancel();

@@ -1,8 +1,7 @@
 import { failedPrecondition } from "../../../base/errors.ts";
 import type { ResolveTagResponse } from "../../../gen/skep/ResolveTagResponse.ts";
 import { imageKey } from "../../../model/images/image-key.ts";
-import { hostnameOf } from "../../../model/volumes/copies.ts";
-import { type TagClaim, type TagContext, tagClaims } from "./tag-claims.ts";
+import { type TagContext, tagClaims } from "./tag-claims.ts";
 import { conflictOf, conflictText, newestUntrustedClaim } from "./tag-conflicts.ts";
 
 /** Tells the client to resolve the image at its registry. */
@@ -44,23 +43,12 @@ export function resolveTag(
       conflict: conflictWith("a manager does not build on a worker's image"),
     };
   }
-  const blocker = pinningBlocker(context, claims);
-  if (blocker === undefined) {
+  if (new Set(claims.map(({ image }) => image.architecture)).size <= 1) {
     // `registryConflict` is the error to raise if a registry turns out to have the name too.
     return { ...chosen, isUntrusted, registryConflict: conflictWith("a registry has that name") };
   }
   if (isPushed) return useRegistry;
-  throw failedPrecondition(`image ${tag} was made in this swarm, but ${blocker}`);
-}
-
-function pinningBlocker({ view }: TagContext, claims: readonly TagClaim[]): string | undefined {
-  if (new Set(claims.map(({ image }) => image.architecture)).size > 1) {
-    return "for several architectures, so it has no single digest";
-  }
-  const outdated = [...view.all("node")].find(
-    ({ description, status }) => description && !description.images && status?.state !== "DOWN",
-  );
-  return (
-    outdated && `node ${hostnameOf(outdated)} cannot fetch it from other nodes: upgrade that node`
+  throw failedPrecondition(
+    `image ${tag} was made in this swarm, but for several architectures, so it has no single digest`,
   );
 }

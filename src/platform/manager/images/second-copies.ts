@@ -170,8 +170,7 @@ function planFetches(
 function canHoldCopy(node: Node, image: Pick<CopiedImage, "architecture" | "isPulled">): boolean {
   // Do not burden a node under resource pressure with an image that a registry also has.
   if (image.isPulled && shortagesOf(node).length > 0) return false;
-  const acceptsFetchCommands = node.description?.images?.takesOrders === true;
-  if (node.status?.state === "DOWN" || !acceptsFetchCommands) return false;
+  if (node.status?.state === "DOWN" || !node.description?.images) return false;
   return image.architecture === "" || image.architecture === architectureOf(node);
 }
 

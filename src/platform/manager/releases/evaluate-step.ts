@@ -261,7 +261,7 @@ function stableAtMs(
   return wasMonitored ? 0 : upAtMs + monitorMs;
 }
 
-// Falls back to any task that exited, because older leaders drop the failed task's id once the rollback completes.
+// Falls back to any task that exited, because the status may name none, or one that is gone.
 function updateFailure(view: StoreView, service: Service, wait: Wait): Verdict {
   const updateMessage = service.updateStatus?.message ?? "";
   const tasks = tasksSince(view, service, wait);

@@ -19,13 +19,12 @@ export function outdatedProxies(view: StoreView): ProxyRoutes[] {
   });
 }
 
-/** Undefined if the node's proxy serves the routes with this digest, or is too old to say. */
+/** Undefined if the node's proxy serves the routes with this digest. */
 function routesStateOf(
   { description, status }: Pick<Node, "description" | "status">,
   digest: string,
 ): ProxyRoutesState | undefined {
   const proxy = description?.proxy;
-  if (proxy && !proxy.routes) return undefined;
   const isCurrent = proxy?.routes?.digest === digest;
   if (isCurrent && proxy?.routes?.isApplied) return undefined;
   if (status?.state === "DOWN") return "unreachable";

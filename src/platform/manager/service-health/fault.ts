@@ -25,5 +25,5 @@ export type Fault =
  */
 export type UpdateFault =
   | { readonly kind: "held" | "stuck" }
-  /** The task may be gone, and older managers do not always name it. */
+  /** The task may be gone, or the status may name none. */
   | { readonly kind: "paused" | "rolling-back" | "rolled-back"; readonly taskId: string };

@@ -27,7 +27,7 @@ export interface ClientErrors {
   readonly errors: number;
 }
 
-/** A task's recent clients. The numbers are estimates, and older proxies do not report them. */
+/** A task's recent clients. The numbers are estimates. */
 export interface ClientStats {
   readonly failed: readonly ClientErrors[];
   /** The number of successful responses per client. */

@@ -54,8 +54,8 @@ export function clusterVolumeJson(volume: VolumeInfo): ClusterVolumeJson {
 }
 
 export function transferStartedJson(response: TransferResponse): TransferStartedJson {
-  const { transferId, volumeIds, warning } = response;
-  return { TransferID: transferId, Volumes: volumeIds, ...(warning && { Warning: warning }) };
+  const { transferId, volumeIds } = response;
+  return { TransferID: transferId, Volumes: volumeIds };
 }
 
 export function removedCopiesJson({ copies, skipped }: RemovedCopiesResponse): RemovedCopiesJson {

@@ -68,7 +68,7 @@ export class IncidentWorker {
     this.#dispatcher
       .assignments(
         name,
-        { sessionId: this.#session, takesParts: true },
+        { sessionId: this.#session },
         async (message) => this.#after(1, () => this.#take(message as AssignmentsMessage)),
         signal,
       )

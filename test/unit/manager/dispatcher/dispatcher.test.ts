@@ -79,7 +79,7 @@ describe("the dispatcher", () => {
     dispatcher
       .assignments(
         nodeId,
-        { sessionId: agent.sessionId, takesParts: true },
+        { sessionId: agent.sessionId },
         async (message) => {
           agent.messages.push(message);
         },
@@ -508,21 +508,20 @@ describe("the dispatcher", () => {
       });
     }
 
-    for (const [address, want] of [
-      ["10.0.1.5/24", ["node2"]],
-      ["10.0.1.6/24", undefined],
-    ] as const) {
-      it(`${want ? "goes on forwarding" : "gives up an address that an older leader gave away"} after a change of leader`, async () => {
-        const ended = { status: { state: "SHUTDOWN" }, desiredState: "SHUTDOWN" } as const;
-        memory.seed(
-          "task",
-          { ...onNetwork("task1", "node1", address), ...ended, forwarding: { nodeIds: ["node2"] } },
-          onNetwork("task2", "node2", "10.0.1.6/24"),
-        );
-        await start();
-        assert.deepEqual(forwardedNodes(), want);
-      });
-    }
+    it("goes on forwarding after a change of leader", async () => {
+      const ended = { status: { state: "SHUTDOWN" }, desiredState: "SHUTDOWN" } as const;
+      memory.seed(
+        "task",
+        {
+          ...onNetwork("task1", "node1", "10.0.1.5/24"),
+          ...ended,
+          forwarding: { nodeIds: ["node2"] },
+        },
+        onNetwork("task2", "node2", "10.0.1.6/24"),
+      );
+      await start();
+      assert.deepEqual(forwardedNodes(), ["node2"]);
+    });
 
     it("forwards for the other nodes when the first returns after the leader was cut off", async () => {
       memory.seed("service", aService());

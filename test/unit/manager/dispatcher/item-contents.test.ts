@@ -15,7 +15,6 @@ import {
   serviceItem,
 } from "../../../../src/manager/dispatcher/assignment-items.ts";
 import { changeOf, interestsOf } from "../../../../src/manager/dispatcher/assignments.ts";
-import { tasksWithReassignedAddresses } from "../../../../src/manager/dispatcher/older-versions/displaced-tasks.ts";
 import {
   lacksAddress,
   withForwarding,
@@ -196,19 +195,6 @@ table(
   {
     "go with its tasks": [{}, { sources: { addresses: ["10.88.0.1"] } }],
     "do not if it has an endpoint itself": [{ attachments }, {}],
-  },
-);
-
-table(
-  "a task has lost its address",
-  ([given, node]: [TaskInput, NodeInput]) => {
-    const task = [aTask({ networks: attachments, ...given })];
-    return tasksWithReassignedAddresses(stateWith({ task, node: [aNode(node)] }), task).length > 0;
-  },
-  {
-    "if it has ended and a node has that": [[failed, { attachments }], true],
-    "not if nobody has it": [[failed, {}], false],
-    "not while it runs": [[{}, {}], false],
   },
 );
 

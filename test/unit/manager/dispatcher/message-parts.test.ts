@@ -5,7 +5,6 @@ import type {
   AssignmentsMessageInput,
 } from "../../../../src/gen/skep/AssignmentsMessage.ts";
 import { splitAssignmentsMessage } from "../../../../src/manager/dispatcher/message-parts.ts";
-import { messageBytesMax } from "../../../../src/rpc/limits.ts";
 import { messageCodec } from "../../../../src/rpc/load-proto.ts";
 import {
   type AssignmentSet,
@@ -55,46 +54,30 @@ function applied(before: AssignmentSet, parts: readonly AssignmentsMessage[]): A
 describe("an assignments message", () => {
   it("is not split when it is small", () => {
     const small = message("COMPLETE_SET", [...configs(2), ...tasks]);
-    assert.deepEqual(splitAssignmentsMessage(small, true), [small]);
-    const usual = message("COMPLETE_SET", [...configs(40), ...tasks]);
-    assert.deepEqual(splitAssignmentsMessage(usual, false), [usual]);
+    assert.deepEqual(splitAssignmentsMessage(small), [small]);
   });
 
-  for (const takesParts of [true, false]) {
-    const node = takesParts ? "a node that takes parts" : "an older node";
-    for (const type of ["COMPLETE_SET", "INCREMENTAL"] as const) {
-      it(`is split for ${node} without losing anything (${type})`, () => {
-        const whole = message(type, [...configs(70), ...tasks]);
-        const parts = splitAssignmentsMessage(whole, takesParts);
-        assert.ok(parts.length > 1);
-        const bytesMax = takesParts ? 5 * mebibyte : messageBytesMax;
-        for (const part of parts) assert.ok(codec.encode(part).length < bytesMax);
+  for (const type of ["COMPLETE_SET", "INCREMENTAL"] as const) {
+    it(`is split without losing anything (${type})`, () => {
+      const whole = message(type, [...configs(70), ...tasks]);
+      const parts = splitAssignmentsMessage(whole);
+      assert.ok(parts.length > 1);
+      for (const part of parts) assert.ok(codec.encode(part).length < 5 * mebibyte);
 
-        assert.deepEqual([parts[0]?.type, parts[0]?.appliesTo], [type, whole.appliesTo]);
-        for (const [at, part] of parts.slice(1).entries()) {
-          assert.deepEqual([part.type, part.appliesTo], ["INCREMENTAL", parts[at]?.resultsIn]);
-        }
-        assert.equal(parts.at(-1)?.resultsIn, "5");
-        const more = parts.map((part) => part.more);
-        assert.deepEqual(more, [...parts.slice(1).map(() => true), false]);
-        const acknowledged = parts.filter(({ resultsIn }) => Number.isInteger(Number(resultsIn)));
-        assert.equal(acknowledged.length, 1, "an acknowledged part is not taken for the whole");
+      assert.deepEqual([parts[0]?.type, parts[0]?.appliesTo], [type, whole.appliesTo]);
+      for (const [at, part] of parts.slice(1).entries()) {
+        assert.deepEqual([part.type, part.appliesTo], ["INCREMENTAL", parts[at]?.resultsIn]);
+      }
+      assert.equal(parts.at(-1)?.resultsIn, "5");
+      const more = parts.map((part) => part.more);
+      assert.deepEqual(more, [...parts.slice(1).map(() => true), false]);
+      const acknowledged = parts.filter(({ resultsIn }) => Number.isInteger(Number(resultsIn)));
+      assert.equal(acknowledged.length, 1, "an acknowledged part is not taken for the whole");
 
-        const last = applied(emptyAssignmentSet, parts).at(-1);
-        assert.deepEqual([last?.config.size, last?.task.size], [70, 2]);
-      });
-    }
+      const last = applied(emptyAssignmentSet, parts).at(-1);
+      assert.deepEqual([last?.config.size, last?.task.size], [70, 2]);
+    });
   }
-
-  it("never removes a task from an older node, which applies each part separately", () => {
-    const running = applyAssignments(emptyAssignmentSet, message("COMPLETE_SET", tasks)).set;
-    const parts = splitAssignmentsMessage(
-      message("COMPLETE_SET", [...configs(70), ...tasks]),
-      false,
-    );
-    for (const { task } of applied(running, parts))
-      assert.deepEqual([...task.keys()], ["t1", "t2"]);
-  });
 
   it("has its size estimated for all kinds of assignments", () => {
     const text = "ü".repeat(mebibyte);
@@ -103,7 +86,6 @@ describe("an assignments message", () => {
     });
     const parts = splitAssignmentsMessage(
       message("INCREMENTAL", [large("a"), large("b"), large("c")]),
-      true,
     );
     assert.deepEqual(
       parts.map(({ changes }) => changes.length),
@@ -120,7 +102,7 @@ describe("an assignments message", () => {
     };
     const one = message("COMPLETE_SET", [{ assignment: { endpoint } }]);
     const many = { ...one, changes: Array.from({ length: 20_000 }, () => one.changes).flat() };
-    for (const part of splitAssignmentsMessage(many, true)) {
+    for (const part of splitAssignmentsMessage(many)) {
       assert.ok(codec.encode(part).length < 5 * mebibyte);
     }
   });

@@ -97,13 +97,12 @@ describe("the host of a missing node", () => {
     });
   }
 
-  for (const [name, kernel, description, want] of [
-    ["answers", "answering", { dataPaths: {} }, { absentNodes: ["a"] }],
-    ["is dead", "silent", { dataPaths: {} }, {}],
-    ["runs an older version", "answering", {}, {}],
+  for (const [name, kernel, want] of [
+    ["answers", "answering", { absentNodes: ["a"] }],
+    ["is dead", "silent", {}],
   ] as const) {
     it(`is ${"absentNodes" in want ? "" : "not "}named as absent after its stream has ended if it ${name}`, async () => {
-      const { clock, missing } = setUp(kernel, { description });
+      const { clock, missing } = setUp(kernel, {});
       missing.onDisconnected("a");
       await clock.run(2_000);
       assert.deepEqual(missing.absentNodesField(), want);

@@ -20,9 +20,7 @@ const messageOf = (
 table(
   "five changes go in parts of 4 MiB",
   (change: AssignmentChange) =>
-    splitAssignmentsMessage(messageOf(Array(5).fill(change)), true).map(
-      ({ changes }) => changes.length,
-    ),
+    splitAssignmentsMessage(messageOf(Array(5).fill(change))).map(({ changes }) => changes.length),
   {
     "small tasks in one": [task, [5]],
     "tasks without a spec in one": [changeOf({ item: "task", task: aTask({ spec: null }) }), [5]],
@@ -38,7 +36,7 @@ table(
 
 table(
   "a complete set",
-  (changes: AssignmentChange[]) => splitAssignmentsMessage(messageOf(changes), true),
+  (changes: AssignmentChange[]) => splitAssignmentsMessage(messageOf(changes)),
   {
     "is sent even if it is empty": [[], [messageOf([])]],
     "becomes a chain that ends in its number": [
@@ -48,20 +46,5 @@ table(
         { type: "INCREMENTAL", appliesTo: "5.1", resultsIn: "5", more: false },
       ]),
     ],
-  },
-);
-
-table(
-  "the first item of a message",
-  ([configs, takesParts, type]: [number, boolean, AssignmentsMessage["type"]?]) =>
-    splitAssignmentsMessage(
-      messageOf([secret, ...Array(configs).fill(config), task], type),
-      takesParts,
-    )[0]?.changes[0]?.assignment?.item,
-  {
-    "is a task if a set is split for an older node": [[50, false], "task"],
-    "stays if that set is below 48 MiB": [[5, false], "secret"],
-    "stays in an increment": [[50, false, "INCREMENTAL"], "secret"],
-    "stays for a node that takes parts": [[50, true], "secret"],
   },
 );

@@ -64,7 +64,7 @@ async function secondOfStop(given: Given): Promise<number | undefined> {
         stoppedS ??= Math.floor(clock.monotonic() / 1000);
       feed.acknowledge(nodeId, resultsIn);
     };
-    void feed.run(nodeId, true, receive, ended.signal);
+    void feed.run(nodeId, receive, ended.signal);
   };
   await feed.start();
   for (const nodeId of ["node1", "node2"]) connect(nodeId);

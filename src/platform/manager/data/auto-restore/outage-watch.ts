@@ -154,7 +154,7 @@ export class OutageWatch {
     };
     const [witnessed, managers] = await Promise.all([this.#askWitnesses(missing), askAndRecord()]);
     this.#checkForStall();
-    // `hostAnswers` adds the probes over overlay networks, which older nodes send too.
+    // `hostAnswers` adds the probes over overlay networks.
     const answering = ids.filter(
       (id) => witnessed?.reached.has(id) || store.view().get("node", id)?.status?.hostAnswers,
     );

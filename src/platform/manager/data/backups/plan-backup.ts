@@ -171,7 +171,7 @@ function withSuccess(volume: Volume, result: BackupResult, nowMs: number): Volum
   };
 }
 
-// Undefined if the node is too old to time the backup, or the volume's data was replaced during the upload.
+// Undefined if the result has no time of capture, or the volume's data was replaced during the upload.
 function restorePointOf(
   { backups, home }: Volume,
   { snapshotId, at, capturedAfterMs }: BackupResult,

@@ -17,7 +17,7 @@ import { backupCommandFor } from "./backup-command.ts";
 import { evictableTasksOn } from "./foreign-users.ts";
 import { isReadingBackup, isRestoreQueued } from "./restore-queue.ts";
 
-/** The volume command for a node; undefined if it has nothing to do, or its version does not support commands. */
+/** The volume command for a node; undefined if it has nothing to do, or has not reported its volumes. */
 export function volumeCommandFor(
   view: StoreView,
   volumeId: string,

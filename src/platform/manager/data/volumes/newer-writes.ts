@@ -18,7 +18,7 @@ export function hasNewerWrites({ failoverKind, backupAt, writtenAt }: ReplacedCo
   return !backupAt || timestampMs(writtenAt) > timestampMs(backupAt);
 }
 
-/** Like `hasNewerWrites`, but also true while the node has not reported the last write, which an old version never does. */
+/** Like `hasNewerWrites`, but also true while the node has not reported the last write. */
 export function mayHaveNewerWrites(copy: ReplacedCopy): boolean {
   return Boolean(copy.failoverKind) && (!copy.writtenAt || hasNewerWrites(copy));
 }

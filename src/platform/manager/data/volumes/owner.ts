@@ -30,7 +30,7 @@ export function nextOwner(owner: VolumeOwner, claims: readonly VolumeOwner[]): V
   return strongest(owner.claim === "CLAIM_USE" ? claims : [...claims, owner]);
 }
 
-// For a record without an owner: a new one, or one written by an older leader. The first reconcile stores the result.
+// For a record without an owner: a new one, or one that was stored before volumes had owners. The first reconcile stores the result.
 function initialOwner(view: StoreView, volume: Volume): VolumeOwner {
   const stack = volume.labels[stackLabel] ?? volume.ownLabels[stackLabel];
   const named = volume.users

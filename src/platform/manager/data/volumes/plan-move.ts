@@ -234,9 +234,8 @@ function waitsForPaths(view: StoreView, user: ActiveVolumeUser, nodeId: string):
 function isSettled(view: StoreView, { name, home }: Volume): boolean {
   const state = home && homeStateOf(view, name, home);
   if (state?.kind !== "ready" || state.node.status?.state !== "READY_NODE") return false;
-  // `copyId` is "" until the node reports the copy, which a node with an old version never does. Count that node as
-  // settled, so that planning goes on and names its version as the blocker.
-  return home?.copyId !== "" || capabilityBlocker(state.node) !== "";
+  // `copyId` is "" until the node reports the copy.
+  return home?.copyId !== "";
 }
 
 // Ranks the candidate nodes: no earlier failure first, then most of the group's data, then fewest tasks of its services

@@ -89,7 +89,7 @@ function adoptedHome(view: StoreView, volume: Volume): VolumeHome | null {
     .filter((task) => isLive(task) && volumeNamed(task, volume.name));
   // If a live task is already placed, `planUsers` makes its node the home instead.
   if (users.length === 0 || volume.transfer !== null || !live.every(isUnassigned)) return null;
-  // During an upgrade more copies may still be reported, so defer the choice until a task needs the volume.
+  // Some nodes have yet to report their copies, so defer the choice until a task needs the volume.
   if (live.length === 0 && nodesWithoutInventory(view.all("node")).length > 0) return null;
   const choice = chooseHome(view, volume, users[0]?.next.spec ?? null);
   if (choice.kind !== "only") return null;

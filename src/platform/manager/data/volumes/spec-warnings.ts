@@ -39,7 +39,7 @@ export function volumeWarnings(
     ...optionWarnings(view, service),
     ...backupWarnings(view, service),
     ...(isSame ? [] : databaseBackupWarnings(view, service)),
-    ...oldNodeWarnings(view, service),
+    ...missingInventoryWarnings(view, service),
     ...(isSame ? [] : dockerWarnings([...view.all("node")], service)),
   ];
 }
@@ -89,10 +89,10 @@ function moveWarnings(view: StoreView, service: VolumeService): string[] {
   });
 }
 
-function oldNodeWarnings(view: StoreView, service: VolumeService): string[] {
+function missingInventoryWarnings(view: StoreView, service: VolumeService): string[] {
   return trackedVolumesOf(view, service, taskOfSlot(service, 1)).flatMap(({ name }) => {
     const nodes = nodesWithoutInventory(view.all("node"));
     if (nodes.length === 0 || view.volumesNamed(name).length > 0) return [];
-    return `Skep on ${nodeListText(nodes)} is too old to report its volumes: if volume ${name} has data there, the task may start without it`;
+    return `the volumes on ${nodeListText(nodes)} are not known yet: if volume ${name} has data there, the task may start without it`;
   });
 }

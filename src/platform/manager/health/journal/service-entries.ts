@@ -32,7 +32,7 @@ export function failureEntries(service: Service, before?: Service): Entry[] {
 
 /**
  * Journal entries for a service write that was not part of a release. They name no user. The API request's audit entry
- * normally replaces them, unless the manager that handled the request was too old or has been lost.
+ * normally replaces them, unless the manager that handled the request has been lost.
  */
 export function serviceWriteEntries(
   service: Service | undefined,

@@ -54,7 +54,7 @@ export function pathProblems(view: StoreView, nowMs: number): Problem[] {
   });
 }
 
-// Includes failed WireGuard handshakes, which show up before any task runs and are all that older nodes report.
+// Includes failed WireGuard handshakes, which show up before any task runs.
 function reportsIn(view: StoreView, nowMs: number): (node: Node) => BrokenPath[] {
   const ids = new Map([...view.all("node")].map(({ id }) => [tunnelAddressOf(id, view), id]));
   const downAfterMs = silentPeriodsMax * clusterSettingsOf(view.cluster()).heartbeatPeriodMs;

@@ -42,7 +42,7 @@ export function tunnelProblems(view: StoreView): Problem[] {
 export function clearTrafficProblems(view: StoreView): Problem[] {
   const plain = plainNetworks(view);
   if (plain.length === 0) return [];
-  // A leader of an earlier version stores the setting without applying it.
+  // An earlier version may have stored the setting without applying it.
   if (encryptsAll(view.cluster()?.spec)) {
     const text = `the swarm is set to be encrypted, but some networks are not: run "skep swarm update --encrypted" again for ${plain.map(nameOf).join(", ")}`;
     return [problemOf(swarmSubject, "clear-traffic", text)];

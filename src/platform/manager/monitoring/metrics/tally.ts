@@ -80,8 +80,7 @@ export function* tally(source: TallySource, scope: Scope, visit: TallyVisitor): 
       for (const totals of [taskTotals, serviceTotals, nodeTotals]) addTask(totals, usage);
       if (routed.has(task.serviceId)) setTraffic(taskTotals, source.trafficOf(task.id));
       addKills(taskTotals, killsOf(task));
-      // A node that reports no host metrics is also too old to report CPU throttling.
-      if (usage && host && task.spec?.resources?.limits?.nanoCpus) {
+      if (usage && task.spec?.resources?.limits?.nanoCpus) {
         taskTotals.throttled = source.throttlingOf(task.id);
         serviceTotals.throttled = Math.max(serviceTotals.throttled ?? 0, taskTotals.throttled);
       }

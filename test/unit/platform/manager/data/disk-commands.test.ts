@@ -15,7 +15,7 @@ describe("checkDisks", () => {
   function cluster() {
     const { store, seed } = createMemoryStore();
     const clock = new FakeClock();
-    seed("node", ...["fast", "old", "slow"].map((id) => aNode({ id })));
+    seed("node", ...["fast", "silent", "slow"].map((id) => aNode({ id })));
     seed("node", aNode({ id: "down", description: null, status: { state: "DOWN" } }));
     const orders = new NodeRpc(clock, () => {});
     return { clock, orders, check: (one: DiskOrder) => checkDisks(one, store.view(), orders) };
@@ -28,7 +28,7 @@ describe("checkDisks", () => {
       orderId: "o",
       kind: "disk",
       isAtWork: false,
-      disk: { ...emptyDiskReport, nodeId: "old" },
+      disk: { ...emptyDiskReport, nodeId: "silent" },
     });
     for (const id of ["fast", "slow"])
       orders.report(id, { orderId: "o", kind: "disk", isAtWork: true });
@@ -44,7 +44,7 @@ describe("checkDisks", () => {
     assert.deepEqual(Object.fromEntries(reports.map(({ nodeId, error }) => [nodeId, error])), {
       fast: "",
       slow: "",
-      old: "it does not answer, or runs an older version of Skep",
+      silent: "it does not answer",
       down: "it is down",
     });
     assert.deepEqual(orders.commandsFor("down"), []);

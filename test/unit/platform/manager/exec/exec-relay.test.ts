@@ -48,7 +48,7 @@ describe("the relay of commands in tasks", () => {
     const memory = createMemoryStore();
     const task = aTask({ status: { state: "RUNNING" } });
     memory.seed("task", task);
-    memory.seed("node", aNode({ id: "node1", description: { features: ["debug"] } }));
+    memory.seed("node", aNode({ id: "node1" }));
     const relay = new ExecRelay({ ...memory, random: seededRandom(1) }, () => {});
     const command = codec.decode(codec.encode({ taskId: task.id, debug: { image: "a" } }));
     const caller = new AbortController();

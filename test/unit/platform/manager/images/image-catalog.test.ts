@@ -9,7 +9,7 @@ import {
 import { ClusterImageInventory } from "../../../../../src/platform/manager/images/image-inventory.ts";
 import { resolveTag } from "../../../../../src/platform/manager/images/resolve-tag.ts";
 import { tagWarnings } from "../../../../../src/platform/manager/images/tag-warnings.ts";
-import { aNode, aService, aServiceSpec, aTask } from "../../../../support/fakes/builders.ts";
+import { aService, aServiceSpec, aTask } from "../../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../../support/fakes/memory-proposer.ts";
 import { copied, down, labelled, made, node, pulled } from "./nodes.ts";
 
@@ -102,18 +102,9 @@ describe("resolveTag", () => {
     });
   }
 
-  it("leaves a pushed tag to its registry when a node is too old to fetch it", () => {
-    const maker = node("w", [
-      { id: "a", tags: [{ name: "app:1", kind: "TAG_MADE", isPushed: true }] },
-    ]);
-    assert.equal(resolveTag(contextOf([maker]), "app:1").isPushed, true);
-    assert.equal(resolveTag(contextOf([maker, aNode()]), "app:1").digest, "");
-  });
-
   it("pins nothing that some nodes could not run", () => {
     const beside = (other: Node) => () =>
       resolveTag(contextOf([node("m", [made("a", 1)]), other]), "app:1");
-    assert.throws(beside(aNode()), /node host1 .* upgrade/);
     assert.throws(
       beside(node("t", [{ ...made("b", 2), architecture: "arm64" }])),
       /several architectures/,

@@ -8,7 +8,7 @@ export function node(id: string, images: HeldImageInput[] = [], more: NodeInput 
   const description = {
     hostname: id,
     platform: { os: "linux", architecture: "x86_64" },
-    images: { address: `${id}:7947`, images, takesOrders: true },
+    images: { address: `${id}:7947`, images },
   };
   const role = id.startsWith("m") ? "MANAGER" : "WORKER";
   return aNode({ id, role, description, ...(id.startsWith("t") && labelled("trust")), ...more });

@@ -82,8 +82,8 @@ describe("the second copy of a service's image", () => {
     ],
     ["is not made of an unused image", [maker, node("m")], "", "other"],
     [
-      "is not asked of a node of an older version",
-      [maker, withDescription("m", { images: {} })],
+      "is not asked of a node that has not reported its images",
+      [maker, withDescription("m", { images: null })],
       "",
     ],
     [

@@ -15,7 +15,7 @@ import { conflictOf } from "../../../../../src/platform/manager/images/tag-confl
 import { applyNodeDescription } from "../../../../../src/platform/manager/images/tag-records.ts";
 import { aCluster, aNode } from "../../../../support/fakes/builders.ts";
 import { aNamedService, down, type State, stateWith } from "../../../../support/fakes/states.ts";
-import { having, refused, table } from "../../../../support/tables.ts";
+import { having, table } from "../../../../support/tables.ts";
 import { copied, made, node, pulled } from "./nodes.ts";
 
 const nowMs = 1_000;
@@ -100,11 +100,6 @@ table(
       ["app:1@sha256:d"],
       { digest: "", architecture: "", isPushed: false },
     ],
-    "cannot be found while a node is too old": [
-      ["app:1", aNode()],
-      refused(/host1 cannot fetch it/),
-    ],
-    "ignores an old node that is down": [["app:1", aNode(down)], having(own)],
     "ignores a node that has not reported": [["app:1", aNode({ description: null })], having(own)],
   },
 );

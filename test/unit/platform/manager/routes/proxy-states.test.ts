@@ -47,6 +47,5 @@ table(
     ],
     "is unreachable on a node that is down": [[reportOf("a.test:80"), down], ["unreachable"]],
     "is up to date if that node had them": [[reportOf(current), down], []],
-    "is not awaited if it is too old to report": [[{ ports: [80, 443] }], []],
   },
 );

@@ -18,7 +18,7 @@ export interface PeerRowsDeps {
   readonly clock: Clock;
 }
 
-/** Client for another manager's copy of the history. A manager too old to support it is treated as unreachable. */
+/** Client for another manager's copy of the history. */
 export class PeerRows implements RowSource {
   /** The digest that each of its segments had when this manager last copied from it. */
   copied = new Map<string, number>();

@@ -22,7 +22,7 @@ export function currentRoutes(
     const traffic = records.trafficOf(id, name, usageIntervalMs / 1_000);
     if (traffic) found.set(name, traffic);
   }
-  // Older nodes do not report per route. Record a gap rather than zero traffic.
+  // If the service has traffic but none of its routes does, record a gap rather than zero traffic.
   if (found.size === 0 && serviceTraffic.requestsPerSecond > 0) return found;
   for (const name of names.slice(0, idleRoutesMax)) found.set(name, found.get(name) ?? noTraffic);
   return found;

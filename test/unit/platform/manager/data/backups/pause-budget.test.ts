@@ -66,7 +66,7 @@ table(
   },
   {
     "grows with a failure": [{ failure: "no", pauseMs: 2 }, 7],
-    "stays if an older node reports no pause": [{ failure: "no" }, 5],
+    "stays if the node reports no pause": [{ failure: "no" }, 5],
     "is forgotten after a success": [{ result: {} }, undefined],
   },
 );

@@ -27,7 +27,7 @@ table(
     ],
     "is silent while the volume has a home": [[db, { volume: [aVolume()] }], []],
     "is silent without replicas": [[aMounter("db", ["data"], scaledTo(0))], []],
-    "is silent if an older node may have the data": [[db, { node: [aHost(1)] }], []],
+    "is silent if a node without an inventory may have the data": [[db, { node: [aHost(1)] }], []],
     "is silent for a host folder": [[aMounter("db", ["/srv"])], []],
   },
 );

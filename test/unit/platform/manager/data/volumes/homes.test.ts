@@ -236,12 +236,12 @@ describe("a volume stays with its task", () => {
       cluster.memory.seed("node", aNode({ id: "old", status: { state: "DOWN" } }));
       assert.match(
         (await cluster.start().deploy("db", withVolumes({ replicas: 0 }))).join(),
-        /host1 is too old/,
+        /host1 are not known yet/,
       );
       await cluster.deploy("db", withVolumes());
       assert.match(
         await cluster.errors("db"),
-        /volume data may be on host1, where Skep is too old/,
+        /volume data may be on host1, whose volumes are not known yet/,
       );
       await cluster.memory.store.update((tx) => tx.remove("node", "old"));
       await cluster.settle();

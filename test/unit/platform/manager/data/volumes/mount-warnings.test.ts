@@ -161,7 +161,7 @@ describe("the search for a host path", () => {
   ];
   for (const [name, node, isComplete] of [
     ["tells local disks from file servers", nodes, true],
-    ["is incomplete with an older node", [...nodes, aHost(4)], false],
+    ["is incomplete while a node has no inventory", [...nodes, aHost(4)], false],
   ] as const)
     it(name, async () => {
       const [view, clock] = [stateWith({ node }), new FakeClock()];

@@ -153,10 +153,6 @@ table(
       stays(""),
     ],
     "waits for its copy to be reported": [[{ home: homeOn(1, "") }], stays("")],
-    "says that its node has not reported it": [
-      [{ home: homeOn(1, "") }, { node: [aHost(1, {}, drained), ...free] }],
-      stays(/host1 has not reported its volumes/),
-    ],
     "says nothing of a first failure": [[failedNow(1)], stays("")],
     "tells of a second one": [[failedNow(2)], stays(/failed 2 times .*: full$/)],
     "waits an hour after its copy has differed": [

@@ -69,9 +69,9 @@ table(
       [db, pinned, ofWeb({}, aVolume({ id: "data@db", home: homeOn(2), ...usedBy("db") }))],
       [],
     ],
-    "warns that an older node may have the data": [
+    "warns that a node without an inventory may have the data": [
       [db, db, { ...fresh, node: [aHost(2)] }],
-      says(/host2 is too old to report/),
+      says(/host2 are not known yet/),
     ],
     "does not for a known volume": [[db, db, { node: [aHolder(1), aHost(2)] }], []],
   },

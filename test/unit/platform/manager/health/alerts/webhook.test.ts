@@ -202,27 +202,22 @@ describe("problems, failures and the webhook in the API", () => {
     await assert.rejects(api.allowed("bob", "GET /swarm/webhook"), /admin/);
   });
 
-  for (const [code, want] of [
-    ["UNIMPLEMENTED", ["node-down", "replicas", "replicas"]],
-    ["DEADLINE_EXCEEDED", ["no-leader"]],
-  ] as const) {
-    it(`are listed by a follower whose leader answers ${code}`, async () => {
-      breakStacks();
-      const deps = {
-        ...daemon.memory,
-        local: () => undefined,
-        leaderAddress: () => "leader",
-        channels: { unary: () => Promise.reject(new ClusterError(code, "no")) },
-        random: seededRandom(1),
-      };
-      const follower = withLocalResponses(createControlApi(deps), deps);
-      const { problems } = await follower.listProblems({});
-      assert.deepEqual(
-        problems.map(({ kind }) => kind),
-        want,
-      );
-    });
-  }
+  it("are listed by a follower whose leader does not answer", async () => {
+    breakStacks();
+    const deps = {
+      ...daemon.memory,
+      local: () => undefined,
+      leaderAddress: () => "leader",
+      channels: { unary: () => Promise.reject(new ClusterError("DEADLINE_EXCEEDED", "no")) },
+      random: seededRandom(1),
+    };
+    const follower = withLocalResponses(createControlApi(deps), deps);
+    const { problems } = await follower.listProblems({});
+    assert.deepEqual(
+      problems.map(({ kind }) => kind),
+      ["no-leader"],
+    );
+  });
 
   it("never show the URL", async () => {
     const outputs = [await set("https://me:hush@ntfy.test/hush"), await set("--after=5m")];

@@ -13,7 +13,7 @@ import {
   clearTrafficProblems,
   tunnelProblems,
 } from "../../../../../../src/platform/manager/health/problems/traffic-problems.ts";
-import { aCluster, aNetwork, aNode, aTask } from "../../../../../support/fakes/builders.ts";
+import { aCluster, aNetwork, aTask } from "../../../../../support/fakes/builders.ts";
 import { aHost, stateWith } from "../../../../../support/fakes/states.ts";
 import { having, table } from "../../../../../support/tables.ts";
 import { nowMs } from "./tasks.ts";
@@ -34,7 +34,6 @@ table(
       says(/would cut node host1 off/),
     ],
     "is none while the keys are trusted": [[unreachable], []],
-    "is none for an old version in a plain swarm": [[aNode()], []],
     "is none for the present version": [[aHost(1), { spec: encrypted }], []],
   },
 );

@@ -296,10 +296,6 @@ table(
       having([{ host: undefined }, { runningTasks: 0 }]),
     ],
     "leave out a failed task": [[{ task: [crashed(1)] }], having([{}, { runningTasks: 0 }])],
-    "have no throttling on an old node": [
-      [{}, { hostOf: () => undefined }],
-      having([{ throttled: undefined }, {}, {}]),
-    ],
     "add nothing for a task without measurements": [
       [
         { task: [aTask(), limited(2, { nanoCpus: 1e9 })] },
