@@ -42,7 +42,7 @@ export function lastEditMs() {
   return newest([...include, "proto"].flatMap(filesIn));
 }
 
-export function outputOf(source) {
+function outputOf(source) {
   return join("dist", source.replace(/ts$/, "js"));
 }
 

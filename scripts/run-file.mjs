@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { relative, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { bundleChanged, compileChanged, lastEditMs, outputOf } from "./compile-changed.mjs";
+import { bundleChanged, compileChanged, lastEditMs } from "./compile-changed.mjs";
 
 const words = process.argv.slice(2);
 const isFile = (word) => word.endsWith(".test.ts");
@@ -32,7 +32,7 @@ async function run() {
   }
   // As in test/support/runner/main.ts, only npm gets these certificates.
   const { NODE_EXTRA_CA_CERTS = "", ...env } = process.env;
-  const { status } = spawnSync("node_modules/.bin/mocha", [...files.map(outputOf), ...options], {
+  const { status } = spawnSync(process.execPath, ["dist/test/support/runner/files-main.js", ...files, ...options], {
     stdio: "inherit",
     env: { ...env, SKEP_TEST_EXTRA_CA_CERTS: NODE_EXTRA_CA_CERTS },
   });

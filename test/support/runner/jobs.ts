@@ -1,3 +1,4 @@
+import { requiredPrograms } from "./requirements.ts";
 import { isListed, laneCount, type Suite, suiteOf, suites } from "./suites.ts";
 import { tierOf } from "./tiers.ts";
 
@@ -41,6 +42,9 @@ export async function runInLanes(
   await Promise.all(running.values());
 }
 
+/** The files of a process can all call the same programs, so files with other requirements stay apart. */
 function groupOf(file: string): string {
+  const programs = requiredPrograms(file);
+  if (programs.length > 0) return `${suiteOf(file).name} with ${programs.join(", ")}`;
   return groups.find((folder) => isListed(file, [folder])) ?? suiteOf(file).name;
 }

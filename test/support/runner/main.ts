@@ -1,10 +1,11 @@
-import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { constants } from "node:os";
 import { errorMessage } from "../../../src/base/errors.ts";
 import { provideNewDocker } from "../programs/docker-on-path.ts";
+import { declaredPrograms } from "./declared-programs.ts";
 import { type Job, planJobs, runInLanes } from "./jobs.ts";
 import { runMocha } from "./mocha-process.ts";
+import { canHidePrograms, findProgram, withOnlyPrograms } from "./only-programs.ts";
 import { asOrdinaryUser } from "./ordinary-user.ts";
 import { type Machine, missingRequirement } from "./requirements.ts";
 import { isListed } from "./suites.ts";
@@ -26,7 +27,7 @@ for (const signal of ["SIGINT", "SIGTERM"] as const)
 
 const machine: Machine = {
   hasProc: existsSync("/proc/self"),
-  hasProgram: (name) => spawnSync("sh", ["-c", 'command -v "$0"', name]).status === 0,
+  hasProgram: (name) => findProgram(name) !== undefined,
 };
 const warnings: string[] = [];
 const files = runnableFiles(process.argv.slice(2));
@@ -35,6 +36,9 @@ const endsWithRunner = machine.hasProgram("setpriv") ? ["setpriv", "--pdeathsig=
 const withoutRoot = process.getuid?.() === 0 ? asOrdinaryUser() : [];
 if (withoutRoot === undefined)
   warnings.push('The user "nobody" cannot run tests here, so all of them run as root.');
+const hides = canHidePrograms();
+if (process.getuid?.() === 0 && !hides)
+  warnings.push("Root cannot mount an overlay here, so undeclared programs are only off the PATH.");
 
 const jobs = planJobs(files);
 print(...warnings, `Running ${files.length} files in ${jobs.length} processes.`);
@@ -89,7 +93,11 @@ async function provideClients(): Promise<void> {
 
 async function runAndReport(job: Job): Promise<TestRun> {
   const isFast = job.files.every((file) => tierOf(file) === "fast");
-  const run = await runMocha(job, [...endsWithRunner, ...(isFast ? (withoutRoot ?? []) : [])]);
+  const run = await runMocha(job, [
+    ...endsWithRunner,
+    ...withOnlyPrograms(declaredPrograms(job.files), hides),
+    ...(isFast ? (withoutRoot ?? []) : []),
+  ]);
   print(reportOf(run));
   return run;
 }

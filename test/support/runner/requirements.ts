@@ -32,7 +32,10 @@ export const rootFiles = [
   "unit/worker/volumes/volumes",
 ];
 
-/** The fast files that need Linux's "/proc", or a program. */
+/**
+ * The fast files that need Linux's "/proc", or a program outside the group "essential" of scripts/install-deps. The
+ * program must be in its group "test".
+ */
 export const requirements: Readonly<Record<string, readonly string[]>> = {
   "/proc": [
     "contract/base/freed-memory",
@@ -58,6 +61,7 @@ export const requirements: Readonly<Record<string, readonly string[]>> = {
     "unit/rpc/recheck",
     "unit/rpc/request-limits",
   ],
+  git: ["unit/project/git-knowledge"],
   "dpkg-deb": ["contract/make-package"],
 };
 
@@ -65,10 +69,17 @@ export function needsRoot(file: string): boolean {
   return isListed(file, rootFiles);
 }
 
+/** The programs that are declared for a fast file. */
+export function requiredPrograms(file: string): string[] {
+  return requirementsOf(file).filter((name) => name !== "/proc");
+}
+
 /** Pure: what the machine lacks to run a fast file, if anything. */
 export function missingRequirement(file: string, machine: Machine): string | undefined {
   const has = (name: string) => (name === "/proc" ? machine.hasProc : machine.hasProgram(name));
-  return Object.entries(requirements).find(
-    ([name, files]) => isListed(file, files) && !has(name),
-  )?.[0];
+  return requirementsOf(file).find((name) => !has(name));
+}
+
+function requirementsOf(file: string): string[] {
+  return Object.entries(requirements).flatMap(([name, files]) => (isListed(file, files) ? name : []));
 }

@@ -1,4 +1,5 @@
 // Reads the result of a mocha process from its output, and adds the results up.
+import { adviceOnMissingPrograms } from "./undeclared-calls.ts";
 
 /** How much is shown of the output of a group whose process has crashed. */
 const crashLettersMax = 8_192;
@@ -40,7 +41,7 @@ export function reportOf(run: TestRun): string {
   const name = files.length > 1 ? `${title} (${files.length} files)` : title;
   const time = `${Math.round(seconds)} s`.padStart(6);
   const line = `${time}  ${name}: ${counts.passed} of ${counts.passed + counts.failed}`;
-  if (hasFailed(run)) return `FAIL ${line}\n${detailsOf(run)}`;
+  if (hasFailed(run)) return [`FAIL ${line}`, detailsOf(run), ...adviceOnMissingPrograms(detailsOf(run))].join("\n");
   return [`ok   ${line}`, ...(output.match(/^skipped: .*$/gm) ?? [])].join("\n");
 }
 
