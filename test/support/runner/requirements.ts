@@ -15,6 +15,7 @@ export const rootFiles = [
   "contract/daemon/full-task-store",
   "contract/damaged-files",
   "contract/deploy-keys",
+  "contract/hidden-programs",
   "contract/image/build-files",
   "contract/image/damaged-layers",
   "contract/image/registry-manners",
@@ -61,7 +62,7 @@ export const requirements: Readonly<Record<string, readonly string[]>> = {
     "unit/rpc/recheck",
     "unit/rpc/request-limits",
   ],
-  git: ["unit/project/git-knowledge"],
+  git: ["unit/project/folders/plan-folders", "unit/project/git-knowledge"],
   "dpkg-deb": ["contract/make-package"],
 };
 

@@ -12,6 +12,10 @@ table("planJobs", (files: string[]) => planJobs(files).map((job) => job.files.jo
     ["unit/cli/a", "unit/client/a", "unit/dns/a"],
     ["unit/client/a unit/dns/a", "unit/cli/a"],
   ],
+  "keeps a file that may call other programs apart": [
+    ["unit/ca/a", "unit/ca/signer", "unit/rpc/recheck", "unit/runtime/log-reader"],
+    ["unit/ca/a unit/runtime/log-reader", "unit/ca/signer unit/rpc/recheck"],
+  ],
   "keeps a file that needs root apart": [
     ["unit/image/a", "unit/image/unpack"],
     ["unit/image/a", "unit/image/unpack"],

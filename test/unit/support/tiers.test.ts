@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { sorted } from "../../support/cluster/test-cluster.ts";
 import { projectRoot } from "../../support/cluster/test-daemon.ts";
+import { declaredPrograms, programsOfGroup } from "../../support/runner/declared-programs.ts";
 import { groups, planJobs } from "../../support/runner/jobs.ts";
 import { missingRequirement, requirements, rootFiles } from "../../support/runner/requirements.ts";
 import { isListed, partOf } from "../../support/runner/suites.ts";
@@ -32,6 +33,14 @@ describe("the tiers of the tests", () => {
     );
     assert.deepEqual(
       [...smokeFiles, ...ciFiles].filter((file) => !all.includes(file)),
+      [],
+    );
+  });
+
+  it("require only programs that make test installs", () => {
+    const installed = ["/proc", ...programsOfGroup("test")];
+    assert.deepEqual(
+      Object.keys(requirements).filter((name) => !installed.includes(name)),
       [],
     );
   });
@@ -99,6 +108,21 @@ table("selectFiles", (names: string[]) => selectFiles([fast, smoke, ci, full], n
   ],
   "no name": [[], refused(/choose from/)],
 });
+
+table(
+  "declaredPrograms",
+  (files: string[]) => {
+    const declared = declaredPrograms(files);
+    const samples = ["node", "sh", "openssl", "haproxy", "setfacl"];
+    return declared && samples.filter((name) => declared.includes(name));
+  },
+  {
+    "a fast file": [[fast], ["node", "sh"]],
+    "a fast file with a requirement": [["unit/ca/signer"], ["node", "sh", "openssl"]],
+    "a smoke test": [[smoke], ["node", "sh", "openssl", "haproxy"]],
+    "a file of CI": [[ci], undefined],
+  },
+);
 
 table(
   "missingRequirement",
