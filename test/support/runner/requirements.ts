@@ -54,6 +54,7 @@ export const requirements: Readonly<Record<string, readonly string[]>> = {
   openssl: [
     "contract/ca/rotation-chains",
     "contract/raft-over-grpc",
+    "contract/rpc/relay",
     "contract/rpc/rpc",
     "unit/ca/certificates",
     "unit/ca/signer",
