@@ -58,6 +58,7 @@ export const requirements: Readonly<Record<string, readonly string[]>> = {
     "contract/rpc/rpc",
     "unit/ca/certificates",
     "unit/ca/signer",
+    "unit/rpc/discovery-exchange",
     "unit/rpc/exchange",
     "unit/rpc/held-links",
     "unit/rpc/recheck",
