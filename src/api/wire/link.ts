@@ -1,6 +1,6 @@
 // Skep's multiplexing protocol for remote clients (decision 0151). The client upgrades a GET of `linkPath`, and the
-// connection then carries the frames of `base/channels`. Each channel is one connection to the API. Daemons without
-// this protocol treat the request as an ordinary ping.
+// connection then carries the frames of `base/channels`. Each channel is one connection to the API. dockerd treats
+// the request as an ordinary ping.
 
 export const linkPath = "/_ping";
 export const linkProtocol = "skep-link";

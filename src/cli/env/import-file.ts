@@ -11,7 +11,7 @@ import { openProject, type ProjectFlags } from "../project/open-project.ts";
 import { checkoutOf } from "../project/read-variables.ts";
 import type { Session } from "../session.ts";
 import type { EnvTarget } from "./apply-change.ts";
-import { parseEnvFileValues } from "./parse-values.ts";
+import { checkEnvFile } from "./parse-values.ts";
 
 export interface ImportFlags extends ProjectFlags {
   readonly as?: string;
@@ -37,7 +37,7 @@ export async function readEnvImport(
   const bytes = await (file === "-"
     ? readBounded(process.stdin, displayName)
     : readFlagBytes("<file>", file));
-  const { warnings, text } = parseEnvFileValues(bytes, displayName);
+  const { warnings, text } = checkEnvFile(bytes, displayName);
   for (const warning of warnings) session.warn(warning);
   const stackInFile = valuesIn(text).get("COMPOSE_PROJECT_NAME") || undefined;
   const projectName = flags.projectName ?? (process.env["COMPOSE_PROJECT_NAME"] || stackInFile);

@@ -27,11 +27,11 @@ export async function readVariableArguments(
   return Object.fromEntries(values);
 }
 
-/** Parses an env file. Throws INVALID_ARGUMENT with line numbers. */
-export function parseEnvFileValues(
+/** Decodes and checks an env file. Throws INVALID_ARGUMENT with line numbers. */
+export function checkEnvFile(
   bytes: Uint8Array,
   file: string,
-): { readonly values: ValuesJson; readonly warnings: string[]; readonly text: string } {
+): { readonly warnings: string[]; readonly text: string } {
   const text = decodeText(bytes, file);
   // The file may refer to the stack's name, which is not known here, so use a placeholder.
   const parsed = parseDotenv(text, (name) =>
@@ -63,7 +63,7 @@ export function parseEnvFileValues(
   if (problems.length > 0)
     throw invalidArgument(formatAll(problems).slice(0, reportedProblemsMax).join("\n"));
   if (values.size === 0) throw invalidArgument(`${file} has no variables to store`);
-  return { values: Object.fromEntries(values), warnings: formatAll(warnings), text };
+  return { warnings: formatAll(warnings), text };
 }
 
 async function readValue(name: string, input: SecretInput): Promise<string> {

@@ -111,7 +111,7 @@ export async function loadProject(
   const versions = secretVersions(redeploy);
   return {
     ...notes,
-    model: withSecretVersions(model, versions, true),
+    model: withSecretVersions(model, versions),
     redeploy,
     secretVersions: versions,
     setting,

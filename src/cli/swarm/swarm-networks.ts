@@ -20,7 +20,7 @@ export function networkLabels({ encrypted, dataPathFrom }: NetworkFlags): Record
   };
 }
 
-export function parseEncrypted(value: string | boolean): boolean {
+function parseEncrypted(value: string | boolean): boolean {
   return parseBoolean("--encrypted", String(value));
 }
 

@@ -27,7 +27,7 @@ export function assumeUser(
           new ClusterError(
             "FAILED_PRECONDITION",
             "user" in who
-              ? "the daemon does not accept --user; connect to the unix socket of a current skepd"
+              ? "the daemon does not accept --user; connect to the unix socket of skepd"
               : "the daemon accepts --key only at the socket of its users' account",
           ),
         );

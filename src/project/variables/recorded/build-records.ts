@@ -60,14 +60,10 @@ export function secretVersions({ reading, groups }: Redeploy): ValuesJson {
   return versions;
 }
 
-/**
- * Adds the secret versions to each build's cache key, as a build argument. If the versions are not recorded, disables
- * the cache instead.
- */
+/** Adds the secret versions to each build's cache key, as a build argument. */
 export function withSecretVersions(
   model: StackModel,
   versions: ValuesJson,
-  isRecorded: boolean,
 ): StackModel {
   const services = model.services.map((service) => {
     const { build } = service;
@@ -75,10 +71,8 @@ export function withSecretVersions(
       .flatMap((name) => versions[name] ?? [])
       .join(".");
     if (version === "") return service;
-    const change = isRecorded
-      ? { args: { ...build?.args, [secretsVersionArgument]: version } }
-      : { no_cache: true };
-    return { ...service, build: { ...build, ...change } };
+    const args = { ...build?.args, [secretsVersionArgument]: version };
+    return { ...service, build: { ...build, args } };
   });
   return { ...model, services };
 }

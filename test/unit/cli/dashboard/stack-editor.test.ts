@@ -21,7 +21,7 @@ const web = (fields: string) => `services:\n  web:\n    image: a\n    ${fields}\
 describe("a draft of the stack editor", () => {
   const place = (text: string, more = {}) => {
     const draft = parseDraft({ name: "shop", text, variables: "", ...more });
-    const calls = { get: async () => [], post: async () => ({ Images: [] }) };
+    const calls = { get: async () => [], post: async () => ({ Images: [], Different: [] }) };
     const client = Object.assign(new ApiClient("unix:///unused"), calls);
     return resolveDraftMounts(
       { client, now: () => 0 } as never,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { maskOf } from "../../../../../src/api/syntax/variables/mask.ts";
 import {
-  parseEnvFileValues,
+  checkEnvFile,
   readVariableArguments,
 } from "../../../../../src/cli/env/parse-values.ts";
 import { envText, valuesIn } from "../../../../../src/project/variables/env-texts.ts";
@@ -18,7 +18,7 @@ describe("a file of variables", () => {
     "UTF-16 BE": wide().swap16(),
   })) {
     it(`is read with ${name}`, () => {
-      assert.deepEqual(parseEnvFileValues(bytes, "f").values, {
+      assert.deepEqual(Object.fromEntries(valuesIn(checkEnvFile(bytes, "f").text)), {
         A: "#fff",
         B: "x $y",
         C: "one\ntwo\n",
@@ -36,7 +36,7 @@ describe("a file of variables", () => {
     ["# nothing", "f has no variables to store"],
   ] as const) {
     it(`is refused with "${message}"`, () => {
-      assert.throws(() => parseEnvFileValues(Buffer.from(given, "latin1"), "f"), { message });
+      assert.throws(() => checkEnvFile(Buffer.from(given, "latin1"), "f"), { message });
     });
   }
 
