@@ -166,10 +166,11 @@ const matchesMessage = [
   /(\b(message|err)|errorMessage\(\w+\))\??\.(includes|startsWith|endsWith|match)\(\s*["`/]/i,
   /\.(message|err) [!=]== ("\w+ |\w+Message\b)/i,
 ];
-/** The first file reads dockerd. The others read the kernel, Node, libraries and other programs. */
+/** These read stored texts, dockerd, the kernel, Node, libraries and other programs. */
 const mayMatchMessages = [
   "platform/manager/monitoring/history/store/segment-files.ts",
   "api/syntax/reasons/from-texts.ts",
+  "store/migrations/reason-texts.ts",
   "base/errors.ts",
   "project/load/parse.ts",
   "client/connection/open-transport.ts",

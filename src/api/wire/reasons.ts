@@ -1,12 +1,11 @@
-import { taskReasonFromTexts, updateReasonFromText } from "../syntax/reasons/from-texts.ts";
+import { updateFailureFromText } from "../syntax/reasons/from-texts.ts";
 import { isPull, type TaskReasonKind, type UpdateReasonInfo } from "../syntax/reasons/kinds.ts";
 import type { ServiceJson } from "./service.ts";
 import type { TaskJson } from "./task.ts";
 
-/** Why a task waits or was rejected. Falls back on parsing the status text of dockerd. */
+/** Why a task waits or was rejected. dockerd does not say. */
 export function taskReason({ Status }: TaskJson): TaskReasonKind | undefined {
-  const { Reason, State = "new", Message = "", Err = "" } = Status;
-  return Reason ?? taskReasonFromTexts(State, Message, Err)?.kind;
+  return Status.Reason;
 }
 
 /** The progress of a task's image pull. It is in `Err` while the task is preparing, and in `Message` in a preflight. */
@@ -19,7 +18,7 @@ export function pullNoteOf(task: TaskJson): string | undefined {
 /** Why an update waits, was paused or was rolled back. Falls back on parsing the status text of dockerd. */
 export function updateReason({ UpdateStatus }: ServiceJson): UpdateReasonInfo | undefined {
   const { Reason, Message = "" } = UpdateStatus ?? {};
-  if (Reason === undefined) return updateReasonFromText(Message);
+  if (Reason === undefined) return updateFailureFromText(Message);
   return { kind: Reason.Kind, taskId: Reason.TaskID, detail: Reason.Detail };
 }
 

@@ -1,7 +1,7 @@
-import { taskReasonFromTexts, updateReasonFromText } from "../../api/syntax/reasons/from-texts.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { withReason } from "../../model/reasons.ts";
+import { taskReasonFromTexts, updateReasonFromText } from "./reason-texts.ts";
 
 // Versions before 0.4.0 stored the reason of a status only as English text.
 

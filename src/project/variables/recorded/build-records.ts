@@ -61,10 +61,7 @@ export function secretVersions({ reading, groups }: Redeploy): ValuesJson {
 }
 
 /** Adds the secret versions to each build's cache key, as a build argument. */
-export function withSecretVersions(
-  model: StackModel,
-  versions: ValuesJson,
-): StackModel {
+export function withSecretVersions(model: StackModel, versions: ValuesJson): StackModel {
   const services = model.services.map((service) => {
     const { build } = service;
     const version = secretVariables(model, service)

@@ -1,10 +1,7 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { maskOf } from "../../../../../src/api/syntax/variables/mask.ts";
-import {
-  checkEnvFile,
-  readVariableArguments,
-} from "../../../../../src/cli/env/parse-values.ts";
+import { checkEnvFile, readVariableArguments } from "../../../../../src/cli/env/parse-values.ts";
 import { envText, valuesIn } from "../../../../../src/project/variables/env-texts.ts";
 
 describe("a file of variables", () => {

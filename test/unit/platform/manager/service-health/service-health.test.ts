@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { updateReasonFromText } from "../../../../../src/api/syntax/reasons/from-texts.ts";
 import type { TaskReasonKind } from "../../../../../src/api/syntax/reasons/kinds.ts";
 import { must } from "../../../../../src/base/assert.ts";
 import type { ServiceInput } from "../../../../../src/gen/skep/Service.ts";
@@ -10,6 +9,7 @@ import { updateState, userRequestReason, waitReasonOf } from "../../../../../src
 import { evaluateGoal } from "../../../../../src/platform/manager/releases/evaluate-step.ts";
 import { evaluateService } from "../../../../../src/platform/manager/service-health/evaluate-service.ts";
 import { faultText } from "../../../../../src/platform/manager/service-health/texts.ts";
+import { updateReasonFromText } from "../../../../../src/store/migrations/reason-texts.ts";
 import {
   aCluster,
   aNode,

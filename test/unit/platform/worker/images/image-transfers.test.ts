@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
 import { pullNote, type Transfer } from "../../../../../src/api/syntax/pull-note.ts";
-import { taskReasonFromTexts } from "../../../../../src/api/syntax/reasons/from-texts.ts";
 import { isPull, type TaskReasonInfo } from "../../../../../src/api/syntax/reasons/kinds.ts";
 import { must } from "../../../../../src/base/assert.ts";
 import { ClusterError } from "../../../../../src/base/errors.ts";
@@ -10,6 +9,7 @@ import { withReason } from "../../../../../src/model/reasons.ts";
 import { ImagePrefetcher } from "../../../../../src/platform/worker/images/image-prefetcher.ts";
 import { ImageReplicator } from "../../../../../src/platform/worker/images/image-replicator.ts";
 import { PullNotes } from "../../../../../src/platform/worker/images/pull-notes.ts";
+import { taskReasonFromTexts } from "../../../../../src/store/migrations/reason-texts.ts";
 import { aTask } from "../../../../support/fakes/builders.ts";
 import { FakeClock } from "../../../../support/fakes/fake-clock.ts";
 
