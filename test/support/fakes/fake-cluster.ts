@@ -18,6 +18,7 @@ import type { WatchMessage } from "../../../src/gen/skep/WatchMessage.ts";
 import { nextUpdateStatus } from "../../../src/manager/control/pause-update.ts";
 import { withEncryption } from "../../../src/model/networks/encrypted-network.ts";
 import { desiredReplicas } from "../../../src/model/service-mode.ts";
+import { revisionHistoryOf, revisionsWithSpecs } from "../../../src/model/specs/revisions.ts";
 import { toTimestamp } from "../../../src/model/time.ts";
 import type { ClusterApi } from "../../../src/rest/backend/cluster-api.ts";
 import { matchesLabels } from "../../../src/rest/http/filters.ts";
@@ -111,9 +112,14 @@ export class FakeCluster implements ClusterApi {
     return {};
   };
 
-  readonly getService: ClusterApi["getService"] = async ({ ref }) => ({
-    service: find("service", this.services, ref),
-  });
+  readonly getService: ClusterApi["getService"] = async ({ ref, withRevisions }) => {
+    const service = find("service", this.services, ref);
+    if (!withRevisions) return { service };
+    const revisions = revisionsWithSpecs(service);
+    return {
+      service: { ...service, revisionHistory: { ...revisionHistoryOf(service), revisions } },
+    };
+  };
   readonly listServices: ClusterApi["listServices"] = async ({ filters }) => ({
     services: listed(this.services, filters),
   });

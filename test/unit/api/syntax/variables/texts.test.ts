@@ -3,6 +3,7 @@ import { Readable } from "node:stream";
 import { maskOf } from "../../../../../src/api/syntax/variables/mask.ts";
 import { checkEnvFile, readVariableArguments } from "../../../../../src/cli/env/parse-values.ts";
 import { envText, valuesIn } from "../../../../../src/project/variables/env-texts.ts";
+import { importedFile } from "../../../../../src/project/variables/stored-files.ts";
 
 describe("a file of variables", () => {
   const text = `# ours\nexport A=#fff\n\nB = 'x $y' # why\nC="one\ntwo\\n"\nD= # none\nE=grüß=#1  \nCOMPOSE_FILE=a`;
@@ -15,7 +16,7 @@ describe("a file of variables", () => {
     "UTF-16 BE": wide().swap16(),
   })) {
     it(`is read with ${name}`, () => {
-      assert.deepEqual(Object.fromEntries(valuesIn(checkEnvFile(bytes, "f").text)), {
+      assert.deepEqual(importedFile("env", "f", checkEnvFile(bytes, "f").text).Values, {
         A: "#fff",
         B: "x $y",
         C: "one\ntwo\n",
