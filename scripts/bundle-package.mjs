@@ -7,6 +7,7 @@ import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 import { readCommands } from "../dist/scripts/manual/commands.js";
 import { manPages } from "../dist/scripts/manual/man-pages.js";
+import { previousVersion } from "../dist/src/base/version.js";
 import { billOfMaterials } from "./licences.mjs";
 import { copyLevel, koffiPackage, processors } from "./native-parts.mjs";
 import { nodeIntegrity, nodeVersion } from "./shipped-node.mjs";
@@ -34,6 +35,8 @@ function addDownloads() {
 function addScripts() {
   const control = read("packaging/debian/control");
   put("control/control", control.replace("@VERSION@", version).replace("@DESCRIPTION@", description));
+  const preinst = read("packaging/debian/preinst").replace("@VERSION@", version);
+  put("control/preinst", preinst.replace("@PREVIOUS_VERSION@", previousVersion));
   for (const name of ["postinst", "prerm", "postrm"]) put(`control/${name}`, read(`packaging/debian/${name}`));
   for (const name of ["skep", "skepd"]) put(`root/usr/bin/${name}`, read(`packaging/debian/${name}`));
   for (const name of ["docker", "haproxy-is-used", "login-shell"]) put(`root/usr/lib/skep/${name}`, read(`packaging/debian/${name}`));

@@ -2,6 +2,7 @@ import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/log.ts";
 import type { Meter } from "../base/meter.ts";
 import type { Random } from "../base/random.ts";
+import type { Node } from "../gen/skep/Node.ts";
 import type { RaftMember } from "../gen/skep/RaftMember.ts";
 import type { StateMachine } from "../raft/node/state-machine.ts";
 import type { ChannelPool } from "../rpc/channel-pool.ts";
@@ -32,6 +33,7 @@ export interface RaftParts {
   readonly stateMachine: StateMachine;
   /** Whether the state lists this raft id as removed. Removed ids are never reused. */
   readonly isRemoved: (raftId: number) => boolean;
+  readonly node: (nodeId: string) => Node | undefined;
   /** Log entries between snapshots, from the cluster's current spec; 0 if unset. */
   readonly snapshotEntries: () => number;
   /** Number of old snapshots to keep, from the cluster's current spec. */

@@ -228,6 +228,7 @@ export class Manager<Platform extends ManagerAdditions = ManagerAdditions> {
       peers,
       stateMachine,
       isRemoved,
+      node: (id) => this.store.view().get("node", id),
       snapshotEntries: () => spec()?.snapshotInterval ?? 0,
       oldSnapshots: () => spec()?.keepOldSnapshots ?? 0,
     });

@@ -1,11 +1,12 @@
 import { Readable } from "node:stream";
 import { reasonHeader } from "../api/syntax/reasons/kinds.ts";
 import type { LinkStatusJson } from "../api/wire/link.ts";
+import { versionHeader } from "../api/wire/versions.ts";
 import { must } from "../base/assert.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
-import { dockerVersion } from "../base/version.ts";
+import { dockerVersion, skepVersion } from "../base/version.ts";
 import { type Audit, serveWithAudit } from "./access/audit.ts";
 import type { Caller } from "./access/caller.ts";
 import { DeployRefusal } from "./access/deploy-refusal.ts";
@@ -26,6 +27,7 @@ import {
 import { type Reply, withWarnings } from "./http/reply.ts";
 import type { RestContext, RestRequest, Route } from "./http/request.ts";
 import { Router } from "./http/router.ts";
+import { checkClientVersion } from "./outdated-clients.ts";
 import { allRoutes } from "./routes/all-routes.ts";
 import { RunRegistry } from "./run-registry.ts";
 import { routeLabelWarnings } from "./translate/fields/admit-labels.ts";
@@ -56,6 +58,7 @@ export const commonHeaders: Readonly<Record<string, string>> = {
   "Docker-Experimental": "false",
   Ostype: "linux",
   Server: `Docker/${dockerVersion} (linux)`,
+  [versionHeader]: skepVersion,
 };
 
 /** A synthetic `GET /nodes`. Only callers who may make this request are sent the list of managers. */
@@ -119,6 +122,7 @@ export class RestApp {
   }
 
   async #dispatch(request: AppRequest): Promise<Reply> {
+    checkClientVersion(request.headers);
     const queryStart = request.url.indexOf("?");
     const fullPath = queryStart < 0 ? request.url : request.url.slice(0, queryStart);
     const { path, minor } = splitVersion(fullPath);

@@ -11,6 +11,7 @@ import { Connections, type ConnectionsDeps } from "./connections.ts";
 import { Exchange } from "./exchange.ts";
 import type { Link, LinkEvents } from "./link/link.ts";
 import { serviceDefinition } from "./load-proto.ts";
+import type { ReleaseVerdict } from "./release-probe.ts";
 import type { MethodName, RequestOf, ResponseOf, ServiceName } from "./services.ts";
 import { fromGrpcError } from "./status.ts";
 
@@ -124,6 +125,11 @@ export class ChannelPool {
   /** Opens a link, a lightweight message channel over TLS without gRPC. `protocol` is its ALPN name. */
   link(address: string, protocol: string, events: LinkEvents): Link {
     return this.#connections.link(address, protocol, events);
+  }
+
+  /** Finds out whether the manager's release may run beside this one. Never rejects. */
+  probeRelease(address: string, signal: AbortSignal): Promise<ReleaseVerdict> {
+    return this.#connections.probeRelease(address, signal);
   }
 
   /** Calls a method that takes a stream of requests. */

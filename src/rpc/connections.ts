@@ -10,6 +10,7 @@ import { callerOptions, frequentPings } from "./limits.ts";
 import { Link, type LinkEvents } from "./link/link.ts";
 import type { Detours } from "./relay/detours.ts";
 import { dialManager, openTunnel } from "./relay/tunnel.ts";
+import { probeProtocols, probeRelease, type ReleaseVerdict } from "./release-probe.ts";
 import type { NodeRoleName } from "./roles.ts";
 
 export interface ConnectionsDeps {
@@ -141,6 +142,16 @@ export class Connections {
       detours?.suspect(address);
     });
     return link;
+  }
+
+  async probeRelease(address: string, signal: AbortSignal): Promise<ReleaseVerdict> {
+    const { detours, identity, route } = this.#deps;
+    const relay = detours?.relayTo(address);
+    const path = { manager: relay ? address : (route?.(address) ?? address), relay };
+    const dial = () => dialManager(path, probeProtocols, identity.current());
+    const verdict = await probeRelease(dial, signal);
+    if (verdict === "unknown") detours?.suspect(address);
+    return verdict;
   }
 
   stop(): void {

@@ -23,6 +23,8 @@ export interface WorkerDeps {
   readonly channels: ChannelPool;
   /** The addresses of the managers, beginning with the most likely leader. */
   readonly managers: () => readonly string[];
+  /** Throws if this node must not open a session with that manager. */
+  readonly checkLeader?: (address: string, signal: AbortSignal) => Promise<void>;
   readonly describe: () => NodeDescription;
   /** Called with the node object, managers and root certificates that the leader sends. */
   readonly onSession: (message: SessionMessage) => void;

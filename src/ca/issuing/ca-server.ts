@@ -2,6 +2,7 @@ import type { Clock } from "../../base/clock.ts";
 import { ClusterError, failedPrecondition, invalidArgument } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { Random } from "../../base/random.ts";
+import { outdatedText } from "../../base/version-skew.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { IssueNodeCertificateRequest } from "../../gen/skep/IssueNodeCertificateRequest.ts";
 import type { IssueNodeCertificateResponseInput } from "../../gen/skep/IssueNodeCertificateResponse.ts";
@@ -10,7 +11,8 @@ import type { NodeCaHandlers } from "../../gen/skep/NodeCa.ts";
 import type { NodeCertificateInput } from "../../gen/skep/NodeCertificate.ts";
 import type { NodeRole } from "../../gen/skep/NodeRole.ts";
 import { clusterSettingsOf, defaultVxlanPort } from "../../model/defaults.ts";
-import { describeFeatures, mayBeUnreported } from "../../model/features/features.ts";
+import { baselineFeatures } from "../../model/features/baseline.ts";
+import { describeFeatures } from "../../model/features/features.ts";
 import { encryptsAll } from "../../model/networks/network-settings.ts";
 import type { ServiceHandlers } from "../../rpc/api.ts";
 import type { CallContext } from "../../rpc/call.ts";
@@ -87,6 +89,9 @@ async function join(
     limiter.recordFailure(host);
     throw invalidArgument(needsToken);
   }
+  // A joining node states no version, but only the previous release and later ones have all of these.
+  if (!baselineFeatures.every((name) => request.features?.names.includes(name)))
+    throw failedPrecondition(outdatedText(`the node at ${host}`));
   if (role === "MANAGER") checkNewManager(deps.state.cluster(), request);
   const nodeId = newId(deps.random);
   const { response, certificate } = await issue(deps, request.csr, nodeId, role);
@@ -107,9 +112,7 @@ function checkNewManager(
 ): void {
   // `managerObstacle` is the node's own report of why it cannot be a manager.
   if (managerObstacle !== "") throw failedPrecondition(managerObstacle);
-  const missing = (cluster?.features ?? []).filter(
-    (name) => !features?.names.includes(name) && !mayBeUnreported(name),
-  );
+  const missing = (cluster?.features ?? []).filter((name) => !features?.names.includes(name));
   if (missing.length === 0) return;
   throw failedPrecondition(
     `this node cannot be a manager: the swarm uses ${describeFeatures(missing)}, which the node's version of Skep lacks; upgrade it, or join as a worker`,

@@ -64,6 +64,8 @@ export interface JoinRequest {
   readonly checkVxlanPort?: (port: number) => Promise<void>;
   /** Called before that if the cluster encrypts all its networks. It may throw too. */
   readonly checkEncryption?: () => Promise<void>;
+  /** Called with the address of each manager before it is asked for a certificate. It may throw too. */
+  readonly checkManager?: (address: string) => Promise<void>;
 }
 
 /**
@@ -86,15 +88,16 @@ export async function joinCluster(
     managerObstacle: request.managerObstacle ?? "",
     features: { names: [...featureNames] },
   };
-  const response = await callLeader([request.address], (address) =>
-    callNodeCa<IssueNodeCertificateRequestInput, IssueNodeCertificateResponse>(
+  const response = await callLeader([request.address], async (address) => {
+    await request.checkManager?.(address);
+    return await callNodeCa<IssueNodeCertificateRequestInput, IssueNodeCertificateResponse>(
       address,
       { kind: "root", rootPem },
       "IssueNodeCertificate",
       input,
       deps.clock.now() + (address === request.address ? issueTimeoutMs : callTimeoutMs),
-    ),
-  );
+    );
+  });
   return identityOf(response, privateKeyPem, deps.clock);
 }
 

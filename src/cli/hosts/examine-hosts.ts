@@ -1,11 +1,11 @@
 import type { InfoJson } from "../../api/wire/system.ts";
 import { timeoutSignal } from "../../base/async/timeout-signal.ts";
+import { parseSkepVersion } from "../../base/version-skew.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
 import type { Session } from "../session.ts";
 import { forEachHost } from "./each-host.ts";
 import { hostInfoScript, parseHostInfo, type RemoteHostInfo } from "./host-info.ts";
 import type { RemoteHost } from "./remote-host.ts";
-import { parseSkepVersion } from "./versions.ts";
 
 /** The observed state of a host, which is the input for planning. */
 export interface ObservedHost {

@@ -2,11 +2,12 @@
 
 import { sshLabel } from "../../api/syntax/ssh-label.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
+import { isOlder } from "../../base/version-skew.ts";
 import type { DaemonState, ObservedHost } from "./examine-hosts.ts";
 import type { RemoteHostInfo } from "./host-info.ts";
 import { isRebooting } from "./progress-labels.ts";
 import { nodeDisplayName } from "./upgrade-order.ts";
-import { isOlder } from "./versions.ts";
+import { skewProblem } from "./versions.ts";
 
 /** The Skep version to install, and the architectures that it has packages for. */
 export interface TargetBuild {
@@ -91,6 +92,8 @@ export function packageProblem(
 ): string | undefined {
   if (daemon !== undefined && isOlder(target.version, daemon.version))
     return `it has Skep ${daemon.version}, which is newer than ${target.version}.\nInstall that version on this machine.`;
+  const skew = daemon && skewProblem("it", daemon.version, target.version);
+  if (skew !== undefined) return skew;
   if (!isKnownSystem(info))
     return `Skep's package is for Debian 12, Ubuntu 24.04 and later, with apt and systemd; this host has ${info.system.name}.\nInstall such a system, or install Skep ${target.version} there by npm and start skepd.`;
   if (!target.architectures.includes(info.architecture))

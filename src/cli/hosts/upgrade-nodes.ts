@@ -30,7 +30,7 @@ import {
   restartProblem,
   sshAddressOf,
 } from "./upgrade-order.ts";
-import { nodeVersion } from "./versions.ts";
+import { nodeVersion, swarmSkewProblem } from "./versions.ts";
 
 const rejoinTimeoutMs = 120_000;
 const electionMsMax = 30_000;
@@ -46,6 +46,8 @@ export async function upgradeNodes(
   const installer = new Installer(session, aptTimeoutMs(flags));
   await readDaemon(session.client); // Throws if the daemon is dockerd.
   const nodes = await callWithTimeout(session.client.nodes.list);
+  const skew = swarmSkewProblem(nodes, target.version);
+  if (skew !== undefined) throw new Error(`${skew}\nNo node was changed.`);
   const needsUpgrade = (node: NodeJson) =>
     flags.reinstall === true || nodeVersion(node) !== target.version;
   const context = parseAddress(session.client.host);

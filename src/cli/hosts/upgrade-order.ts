@@ -2,8 +2,9 @@ import { sshIn } from "../../api/syntax/ssh-label.ts";
 
 // The decisions of `node upgrade`. All functions are pure.
 import type { NodeJson } from "../../api/wire/node.ts";
+import { isOlder } from "../../base/version-skew.ts";
 import { hostText } from "./host-flags.ts";
-import { isOlder, nodeVersion } from "./versions.ts";
+import { nodeVersion } from "./versions.ts";
 
 export function nodeDisplayName({ Description, ID }: NodeJson): string {
   return Description.Hostname ?? ID;

@@ -6,6 +6,7 @@ import { decodeWarnings, warningHeader } from "../../api/wire/warning-header.ts"
 import { Api, type Ref } from "../routes/api.ts";
 import { type Query, type RequestExtras, type RequestParts, withQuery } from "../routes/caller.ts";
 import { type ClientEnvironment, Connector } from "./connector.ts";
+import { DaemonVersions } from "./daemon-version.ts";
 import type { Endpoint, TlsSettings } from "./endpoint.ts";
 import type { ResponseCache } from "./response-cache.ts";
 import { apiError } from "./response-error.ts";
@@ -20,6 +21,8 @@ export class ApiClient extends Api<Promise<IncomingMessage>, Readable> {
   /** If set, GET responses are briefly cached. */
   responseCache: ResponseCache | undefined;
   #connector: Connector;
+  /** Set for the client of a command. */
+  #versions: DaemonVersions | undefined;
 
   /**
    * Creates a client for a single daemon, without failover. `transport` overrides the default. Throws INVALID_ARGUMENT
@@ -40,6 +43,7 @@ export class ApiClient extends Api<Promise<IncomingMessage>, Readable> {
       ...environment,
       apiOf: ({ host, transport }) => new ApiClient(host, undefined, transport),
     });
+    client.#versions = new DaemonVersions();
     return client;
   }
 
@@ -140,11 +144,16 @@ export class ApiClient extends Api<Promise<IncomingMessage>, Readable> {
     text: string,
     signal?: AbortSignal,
   ): Promise<Duplex> {
-    const { upgrade } = await import("./exchange.ts");
+    const { exchange, upgrade } = await import("./exchange.ts");
     return await this.#connector.run({
       kind: "write",
       signal,
-      send: (target) => upgrade(target, path, protocol, text, signal),
+      send: async (target) => {
+        await this.#versions?.check(target.host, () =>
+          exchange(target, "GET", "/version", { signal }),
+        );
+        return await upgrade(target, path, protocol, text, signal);
+      },
     });
   }
 
@@ -176,8 +185,17 @@ export class ApiClient extends Api<Promise<IncomingMessage>, Readable> {
     return await this.#connector.run({
       kind: method === "GET" ? readKind : "write",
       signal: options.signal,
-      async send(target) {
+      send: async (target) => {
+        const ask = () => exchange(target, "GET", "/version", { signal: options.signal });
+        if (method !== "GET") await this.#versions?.check(target.host, ask);
         const response = await exchange(target, method, path, options);
+        if (method === "GET")
+          await this.#versions
+            ?.checkRead(target.host, path, response, ask)
+            .catch((error: unknown) => {
+              response.destroy();
+              throw error;
+            });
         if ((response.statusCode ?? 500) >= 400) throw apiError(response, await buffer(response));
         return await read(response);
       },

@@ -2,7 +2,9 @@ import { type ClientRequest, request as httpRequest, type IncomingMessage } from
 import type { Duplex, Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { clientHeader } from "../../api/wire/release.ts";
+import { userAgentProduct } from "../../api/wire/versions.ts";
 import { errnoCode } from "../../base/errors.ts";
+import { skepVersion } from "../../base/version.ts";
 import { type RequestParts, withQuery } from "../routes/caller.ts";
 import { clientName } from "./client-name.ts";
 import { apiError } from "./response-error.ts";
@@ -84,5 +86,6 @@ function request(
   path: string,
   headers: Record<string, string>,
 ): ClientRequest {
-  return httpRequest({ ...transport.options, method, path, headers });
+  const named = { "User-Agent": `${userAgentProduct}/${skepVersion}`, ...headers };
+  return httpRequest({ ...transport.options, method, path, headers: named });
 }

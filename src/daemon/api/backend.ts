@@ -122,6 +122,7 @@ function createLocalNode(deps: BackendDeps): Omit<LocalNode, "runDiskCommand"> {
           ...host.otherPorts.warnings,
           ...host.overlay.warnings(),
           ...host.localNetworks.warnings(),
+          ...(swarm.member()?.outdatedManagers.warnings() ?? []).map((text) => `WARNING: ${text}`),
         ],
       }),
     examineHost: () =>

@@ -29,6 +29,7 @@ import { raftProtocol, serveRaft } from "../../raft/transport/raft-service.ts";
 import type { IdentitySource } from "../../rpc/credentials.ts";
 import { hostWatches } from "../../rpc/host-watch.ts";
 import { serveRelay } from "../../rpc/relay/relay-server.ts";
+import { serveReleaseProbes } from "../../rpc/release-probe.ts";
 import { RpcServer } from "../../rpc/server/rpc-server.ts";
 import type { KeyVault } from "../keys/key-vault.ts";
 import { UnlockKeyFollower } from "../keys/unlock-key-follower.ts";
@@ -38,6 +39,7 @@ import type { MemberState } from "../state/member-file.ts";
 import { checkLogMatchesCluster } from "./log-owner.ts";
 import type { NodeDiscovery } from "./node-discovery.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
+import type { OutdatedManagers } from "./outdated-managers.ts";
 import { openRaftDisk } from "./raft-disk.ts";
 
 const stopGraceMs = 1_000;
@@ -61,6 +63,7 @@ export interface ManagerHostDeps
     > {
   readonly identity: IdentitySource;
   readonly discovery: Pick<NodeDiscovery, "book" | "serve" | "epoch" | "beginEpoch">;
+  readonly outdatedManagers: Pick<OutdatedManagers, "admitsMember">;
   readonly proxies: Proxies;
   readonly machine: ManagerMachine | undefined;
   /** Undefined until the worker of this node has started. */
@@ -112,6 +115,7 @@ export async function startManagerHost(
     server.add("VolumeSource", volumeSourceHandlers(deps.volumeSource), volumeSourceRoles);
   }
   serveRelay(server, deps);
+  serveReleaseProbes(server);
   deps.discovery.serve(server);
   // The leader dials a new member before the member knows its Raft ID. Hold those connections, because refusing them
   // would delay the join by a backoff and a heartbeat.
@@ -187,8 +191,10 @@ async function startRaft(
   const { channels, clock, random, log, server, closing } = deps;
   const { storage, snapshots, onRaftStarted } = await openRaftDisk(folder, deps);
   const { raftId, isRemoved } = parts;
+  const admits = (nodeId: string, address: string | undefined) =>
+    deps.outdatedManagers.admitsMember(parts.node(nodeId), address);
   const transport = new GrpcTransport(
-    { raftId, isRemoved },
+    { raftId, isRemoved, admits },
     { channels, clock, random, log, onRefused: deps.onRefused },
   );
   const stopServing = serveRaft(server, { raftId, handler: () => transport.handler });

@@ -13,6 +13,7 @@ import { openManagerMachine } from "./manager-machine.ts";
 import type { MemberRecord } from "./member-record.ts";
 import type { NodeDiscovery } from "./node-discovery.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
+import type { OutdatedManagers } from "./outdated-managers.ts";
 
 /** What a manager needs of the node on which it runs. */
 export interface HostingNode {
@@ -20,6 +21,7 @@ export interface HostingNode {
   readonly record: MemberRecord;
   readonly channels: ChannelPool;
   readonly discovery: NodeDiscovery;
+  readonly outdatedManagers: OutdatedManagers;
   readonly stopping: AbortSignal;
   readonly managers: () => readonly string[];
   readonly worker: () => NodeWorker | undefined;
@@ -98,6 +100,7 @@ export class ManagerRole {
         identity: this.#node.identity,
         channels: this.#node.channels,
         discovery: this.#node.discovery,
+        outdatedManagers: this.#node.outdatedManagers,
         managers: this.#node.managers,
         stopping: this.#node.stopping,
         imageSource: () => this.#node.worker()?.platform?.sharing.source,

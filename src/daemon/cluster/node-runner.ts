@@ -23,6 +23,7 @@ import { openNodeChannels } from "./node-channels.ts";
 import { NodeDiscovery } from "./node-discovery.ts";
 import { NodeRefusal } from "./node-refusal.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
+import { OutdatedManagers } from "./outdated-managers.ts";
 import { startWorker, type WorkingNode } from "./start-worker.ts";
 
 /** Runs this node in its swarm: always as a worker, and as a manager too when its certificate has that role. */
@@ -35,6 +36,7 @@ export class NodeRunner {
   readonly #managerRole: ManagerRole;
   readonly #addresses: AddressFollower;
   readonly #discovery: NodeDiscovery;
+  readonly outdatedManagers: OutdatedManagers;
   #worker: NodeWorker | undefined;
   #session: SessionMessage | undefined;
   readonly #stopping = new AbortController();
@@ -79,7 +81,10 @@ export class NodeRunner {
       stopping,
     });
     this.#channels = openNodeChannels(this, this.#identity, stopping, deps);
+    const probe = this.#channels.probeRelease.bind(this.#channels);
+    this.outdatedManagers = new OutdatedManagers({ probe, stopping, clock, log });
     const node: HostingNode = {
+      outdatedManagers: this.outdatedManagers,
       identity: this.#identity,
       record: this.#record,
       channels: this.#channels,
@@ -310,6 +315,7 @@ export class NodeRunner {
       channels: this.#channels,
       managers: () => this.managers(),
       isShuttingDown: () => this.#isShuttingDown,
+      checkLeader: (address, signal) => this.outdatedManagers.checkLeader(address, signal),
       isLocked: () => this.isLocked,
       onSession: (message) => this.#onSession(message),
       onAssignments: () => this.#syncFeatures(),

@@ -1,17 +1,29 @@
+import { anySignal } from "../../base/async/any-signal.ts";
 import { Backoff } from "../../base/async/backoff.ts";
 import { untilAborted } from "../../base/async/deadline.ts";
 import { retry } from "../../base/async/retry.ts";
+import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError, errorMessage, invalidArgument, isClusterError } from "../../base/errors.ts";
+import {
+  ClusterError,
+  errorMessage,
+  failedPrecondition,
+  invalidArgument,
+  isClusterError,
+} from "../../base/errors.ts";
 import { formatHostPort, splitHostPort } from "../../base/ip.ts";
 import type { Random } from "../../base/random.ts";
+import { outdatedText } from "../../base/version-skew.ts";
 import { parseJoinToken } from "../../ca/join-token.ts";
 import { joinCluster } from "../../ca/node/ca-client.ts";
 import { defaultSwarmPort } from "../../model/defaults.ts";
 import type { JoinSwarmOptions } from "../../rest/backend.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
+import { probeReleaseAnonymously } from "../../rpc/release-probe.ts";
 import { checkVxlanPort, findListenConflict } from "../config/needed-ports.ts";
 import type { JoinWork } from "./join-attempt.ts";
+
+const probeTimeoutMs = 5_000;
 
 export interface MembershipDeps {
   readonly clock: Clock;
@@ -49,6 +61,7 @@ export async function requestMembership(
         availability,
         managerObstacle,
         checkEncryption: deps.checkEncryption,
+        checkManager: (manager: string) => checkManagerRelease(manager, signal),
         checkVxlanPort: async (port: number) => {
           await checkVxlanPort(port);
           vxlanPort = port;
@@ -123,4 +136,12 @@ function apiError(error: unknown, address: string): unknown {
 // Docker's API answers 500 for a token that is malformed or belongs to another cluster, and clients expect that.
 function asUnknownError(error: ClusterError): ClusterError {
   return new ClusterError("UNKNOWN", error.message, { cause: error });
+}
+
+/** Throws FAILED_PRECONDITION for a manager that is older than the previous release. */
+async function checkManagerRelease(address: string, signal: AbortSignal): Promise<void> {
+  const limited = anySignal(signal, timeoutSignal(probeTimeoutMs));
+  if ((await probeReleaseAnonymously(address, limited)) === "outdated")
+    throw failedPrecondition(outdatedText(`the manager at ${address}`));
+  signal.throwIfAborted();
 }

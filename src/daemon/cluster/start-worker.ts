@@ -15,7 +15,10 @@ import type { NodeRunnerDeps } from "./node-runner-deps.ts";
 
 /** What a worker needs of the node on which it runs. */
 export interface WorkingNode
-  extends Pick<WorkerDeps, "channels" | "managers" | "onSession" | "onAssignments" | "onRefused"> {
+  extends Pick<
+    WorkerDeps,
+    "channels" | "managers" | "checkLeader" | "onSession" | "onAssignments" | "onRefused"
+  > {
   readonly identity: CurrentIdentity;
   readonly record: MemberRecord;
   readonly serveDiscovery: (server: RpcServer) => void;

@@ -5,6 +5,7 @@ import { ClusterError } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
+import { outdatedVersionOf } from "../../base/version-skew.ts";
 import type { AssignmentsMessageInput } from "../../gen/skep/AssignmentsMessage.ts";
 import type { AssignmentsRequest } from "../../gen/skep/AssignmentsRequest.ts";
 import type { AttachNetworkResponse } from "../../gen/skep/AttachNetworkResponse.ts";
@@ -36,6 +37,7 @@ import {
   leaveMessage,
   withRestartTime,
 } from "./node-states.ts";
+import { refuseOutdatedNode } from "./outdated-nodes.ts";
 import { withRecordedPaths } from "./path-reports.ts";
 import type { AttachmentRequest } from "./plan-attachment.ts";
 import { ProbeCommands } from "./probe-commands.ts";
@@ -267,6 +269,8 @@ export class Dispatcher {
         `node ${nodeId} opens sessions too often; try again in a few seconds`,
       );
     }
+    const version = outdatedVersionOf(description?.engine?.engineVersion);
+    if (description && version) throw await refuseOutdatedNode(store, nodeId, description, version);
     const session = this.sessions.open(nodeId, newId(random));
     this.#liveness.beat(nodeId);
     // Write even if nothing changes, as a form of fencing: the write fails on a deposed leader, so the node never gets

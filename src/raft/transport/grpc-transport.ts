@@ -18,6 +18,8 @@ export interface GrpcTransportOptions {
   readonly snapshotTimeoutMs?: number;
   /** Whether the cluster's state lists this raft id as removed. Its messages are refused even after a restart. */
   readonly isRemoved?: (raftId: number) => boolean;
+  /** Whether messages may pass to and from this node. While they may not, it is like a member that is switched off. */
+  readonly admits?: (nodeId: string, address: string | undefined) => boolean;
 }
 
 export interface GrpcTransportDeps {
@@ -50,6 +52,7 @@ export class GrpcTransport implements RaftTransport {
   readonly #deps: GrpcTransportDeps;
   readonly #log: Logger;
   readonly #peers = new Map<number, Peer>();
+  #nodeIds: ReadonlyMap<number, string> = new Map();
   readonly #abort = new AbortController();
   readonly #senders: Senders;
   /** For members whose address is unknown: how to respond over the link that they opened, by raft id. */
@@ -72,11 +75,13 @@ export class GrpcTransport implements RaftTransport {
     this.#receiver = {
       receive: (nodeId, message, respond) => {
         senders.check(nodeId, message);
+        if (!this.#admits(message.from, nodeId)) return;
         if (!this.#peers.has(message.from)) this.#keepResponseLink(message.from, respond);
         handler.receive(message);
       },
       receiveSnapshot: async (nodeId, message, snapshot, parts) => {
         senders.check(nodeId, message);
+        if (!this.#admits(message.from, nodeId)) throw notAdmitted(message.from);
         return await this.#incoming.receive(handler, message, snapshot, parts);
       },
     };
@@ -90,6 +95,7 @@ export class GrpcTransport implements RaftTransport {
   setMembers(members: readonly RaftMember[]): void {
     if (this.#abort.signal.aborted) return;
     this.#senders.setMembers(members);
+    this.#nodeIds = new Map(members.map(({ raftId, nodeId }) => [raftId, nodeId]));
     const wanted = new Map(members.map((member) => [member.raftId, member.address]));
     for (const [raftId, peer] of this.#peers) {
       if (wanted.get(raftId) === peer.address) continue;
@@ -115,6 +121,7 @@ export class GrpcTransport implements RaftTransport {
 
   send(message: Message): void {
     const { to } = message;
+    if (!this.#admits(to)) return;
     const peer = this.#peers.get(to);
     if (peer === undefined) this.#respond.get(to)?.(message);
     else peer.send(message);
@@ -129,6 +136,7 @@ export class GrpcTransport implements RaftTransport {
     if (peer === undefined) {
       throw new ClusterError("NOT_FOUND", `raft member ${message.to} has no known address`);
     }
+    if (!this.#admits(message.to)) throw notAdmitted(message.to);
     await sendSnapshot(
       {
         address: peer.address,
@@ -143,7 +151,13 @@ export class GrpcTransport implements RaftTransport {
   }
 
   reachable(raftId: number): boolean {
-    return raftId === this.#options.raftId || (this.#peers.get(raftId)?.connected ?? false);
+    if (raftId === this.#options.raftId) return true;
+    return this.#peers.get(raftId)?.connected === true && this.#admits(raftId);
+  }
+
+  #admits(raftId: number, nodeId = this.#nodeIds.get(raftId)): boolean {
+    if (nodeId === undefined) return true;
+    return this.#options.admits?.(nodeId, this.#peers.get(raftId)?.address) ?? true;
   }
 
   // A member that was offline while all others were replaced gets messages from a leader whose address it does not
@@ -159,7 +173,7 @@ export class GrpcTransport implements RaftTransport {
   #onResponse(raftId: number, message: Message): void {
     const { type, from, to } = message;
     if (from !== raftId || to !== this.#options.raftId) return;
-    if (responseTypes.has(type)) this.#handler?.receive(message);
+    if (responseTypes.has(type) && this.#admits(from)) this.#handler?.receive(message);
   }
 
   async stop(): Promise<void> {
@@ -168,4 +182,8 @@ export class GrpcTransport implements RaftTransport {
     for (const peer of this.#peers.values()) peer.stop();
     this.#peers.clear();
   }
+}
+
+function notAdmitted(raftId: number): ClusterError {
+  return new ClusterError("UNAVAILABLE", `raft member ${raftId} is not admitted`);
 }

@@ -16,6 +16,7 @@ import {
   type RestRequest,
   type Route,
 } from "../http/request.ts";
+import { checkReleaseClient } from "../outdated-clients.ts";
 import { readConfigSpec } from "../translate/cluster/config.ts";
 import { expiryJson, readLifetime } from "../translate/cluster/expiry.ts";
 import { inputsJson, readInputs } from "../translate/cluster/inputs.ts";
@@ -87,10 +88,9 @@ async function inspect(request: RestRequest, { backend }: RestContext): Promise<
 }
 
 async function deploy(request: RestRequest, context: RestContext): Promise<Reply> {
-  const { releaseRequest, warnings } = await readRelease(
-    new JsonObject(await readJson(request)),
-    context,
-  );
+  const json = await readJson(request);
+  checkReleaseClient(request.headers, json);
+  const { releaseRequest, warnings } = await readRelease(new JsonObject(json), context);
   return await create(request, context, releaseRequest, warnings);
 }
 
@@ -134,7 +134,9 @@ async function readRelease(body: JsonObject, { backend, identity }: RestContext)
 async function rollback(request: RestRequest, context: RestContext): Promise<Reply> {
   const rollbackTo = queryInteger(request.query, "to", 0);
   if (rollbackTo < 0) throw badRequest(`"${rollbackTo}" is not the number of a release`);
-  const body = new JsonObject((await readOptionalJson(request)) ?? {});
+  const json = (await readOptionalJson(request)) ?? {};
+  checkReleaseClient(request.headers, json);
+  const body = new JsonObject(json);
   const options = body.object("Rollback");
   // The body is either a whole release, as for a deploy, or only its options.
   const hasWholeRelease = body.has("Inputs") || options;

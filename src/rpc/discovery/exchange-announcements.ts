@@ -15,7 +15,7 @@ import {
 // and the connection ends. It is not a gRPC method, because the caller needs the server's certificate.
 
 /** The name of the protocol in TLS (ALPN). */
-const discoveryProtocol = "skep-discovery/1";
+export const discoveryProtocol = "skep-discovery/1";
 /** An older node selects gRPC instead. Its certificate still says who it is. */
 const offeredProtocols = [discoveryProtocol, "h2"];
 /** A connection is closed after a longer announcement. */

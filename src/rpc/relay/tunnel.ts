@@ -33,7 +33,7 @@ export function openTunnel(relay: string | Socket, manager: string, identity: Tl
 /** Opens a TLS connection to the manager for a protocol (ALPN). */
 export function dialManager(
   { manager, relay }: ControlPath,
-  protocol: string,
+  protocol: string | readonly string[],
   identity: TlsIdentity,
 ): TLSSocket {
   const target = relay === undefined ? manager : openTunnel(relay, manager, identity);

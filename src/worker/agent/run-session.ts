@@ -60,6 +60,8 @@ export interface SessionListener {
 export interface SessionDeps extends Pick<HeartbeatDeps, "meter" | "clock"> {
   readonly channels: Pick<ChannelPool, "unary" | "serverStream" | "upload" | "exchange"> &
     Partial<Pick<ChannelPool, "detours">>;
+  /** Throws if this node must not open a session with that manager. */
+  readonly checkLeader?: (address: string, signal: AbortSignal) => Promise<void>;
   readonly listener: SessionListener;
   readonly log: Logger;
 }
@@ -107,6 +109,7 @@ export async function runSession(attempt: SessionAttempt, deps: SessionDeps): Pr
   const description = descriptions.describe();
   const isRelayed = channels.detours?.relayTo(address) !== undefined;
   try {
+    if (deps.checkLeader) await deps.checkLeader(address, signal);
     const messages = channels.serverStream(
       address,
       "Dispatcher",

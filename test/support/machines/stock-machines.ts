@@ -21,7 +21,7 @@ const packageSources = [
   "dist/skep/manifest-thread-main.cjs",
   "dist/skep/resolver-main.cjs",
   "dist/skep/search-thread-main.cjs",
-  ...["control", "postinst", "prerm", "postrm", "skepd", "haproxy-is-used"].map(
+  ...["control", "preinst", "postinst", "prerm", "postrm", "skepd", "haproxy-is-used"].map(
     (name) => `packaging/debian/${name}`,
   ),
 ];

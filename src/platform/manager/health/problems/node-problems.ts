@@ -1,4 +1,5 @@
 import { elapsedInWords } from "../../../../base/elapsed.ts";
+import { outdatedText, outdatedVersionOf } from "../../../../base/version-skew.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import { isLeftBehind } from "../../../../manager/membership/removed-members.ts";
@@ -29,6 +30,9 @@ export function nodeProblems(view: StoreView, node: Node): Problem[] {
       const wayOut = `to use its host and its volumes again, run "skep swarm leave --force" there, and join it. Then, or if the host is lost, run "skep node rm ${node.id}"`;
       return [problemOf(subject, "node-down", `${text}: ${wayOut}`)];
     }
+    const refusal = outdatedNodeText(node, "it");
+    if (refusal !== undefined)
+      return [problemOf(subject, "node-down", `node ${name} is down: ${refusal}`)];
     const advice = node.status.hostAnswers
       ? `; its host still answers, ${describeTaskReachability(view, node)}: run "systemctl restart skepd" there, and check that it reaches the managers' port, usually ${defaultSwarmPort}/tcp${jobAdvice}`
       : "";
@@ -95,7 +99,11 @@ export function noLeaderProblem(view: StoreView, self?: OwnAddresses): Problem {
   const fencing = [...view.all("volume")].some(({ home }) => home?.lease)
     ? ", and tasks whose volumes have restore-after stop unless they reach the hosts of most managers"
     : "";
-  const text = `the swarm has no leader, so nothing is changed or rescheduled${fencing}: ${need}`;
+  const refusals = voters
+    .filter(({ id }) => id !== self?.nodeId)
+    .flatMap((node) => outdatedNodeText(node, `manager ${hostnameOf(node)}`) ?? [])
+    .map((refusal) => `${refusal}; `);
+  const text = `the swarm has no leader, so nothing is changed or rescheduled${fencing}: ${refusals.join("")}${need}`;
   return problemOf(swarmSubject, "no-leader", text);
 }
 
@@ -132,4 +140,10 @@ function describeTaskReachability(view: StoreView, { id }: Node): string {
   );
   if (cutOff.length === 0) return "so its tasks run on";
   return `but the data path from ${nodeListText(cutOff)} to its tasks is broken`;
+}
+
+/** The refusal of a node whose last recorded version is older than the previous release. */
+function outdatedNodeText({ description }: Node, subject: string): string | undefined {
+  const version = outdatedVersionOf(description?.engine?.engineVersion);
+  return version === undefined ? undefined : outdatedText(subject, version);
 }

@@ -1,0 +1,39 @@
+import { clientHeader } from "../api/wire/release.ts";
+import { userAgentProduct } from "../api/wire/versions.ts";
+import { field } from "../base/json-field.ts";
+import { isOutdated, outdatedText } from "../base/version-skew.ts";
+import { HttpError } from "./http/http-error.ts";
+
+type Headers = Readonly<Record<string, string | undefined>>;
+
+const nameLengthMax = 100;
+
+/** Throws if a `skep` client states a version that is older than the previous release. */
+export function checkClientVersion(headers: Headers): void {
+  const [product, version = ""] = (headers["user-agent"] ?? "").split("/", 2);
+  if (product === userAgentProduct && /^[\d.]{1,20}$/.test(version) && isOutdated(version))
+    throw refusal(headers, version);
+}
+
+/**
+ * Throws for the body of a deploy or rollback that only a client older than the previous release sends. Those clients
+ * state no version, and would drop variables and build records that they do not know.
+ */
+export function checkReleaseClient(headers: Headers, body: unknown): void {
+  if (headers["user-agent"] === undefined && hasOutdatedForm(headers, body)) throw refusal(headers);
+}
+
+function hasOutdatedForm(headers: Headers, body: unknown): boolean {
+  const [files, inputs] = [field(body, "Files"), field(body, "Inputs")];
+  // The console, `skep env` and rollbacks name no compose files.
+  const isDeploy = Array.isArray(files) && files.length > 0;
+  if (!inputs)
+    return isDeploy && headers[clientHeader] === undefined && Boolean(field(body, "Client"));
+  return !field(body, "Revision") || (isDeploy && !field(inputs, "Builds"));
+}
+
+function refusal(headers: Headers, version?: string): HttpError {
+  const name = (headers[clientHeader] ?? "").slice(0, nameLengthMax);
+  const subject = name === "" ? "this skep client" : `the skep client of ${name}`;
+  return new HttpError(400, `nothing was changed: ${outdatedText(subject, version)}`);
+}
