@@ -20,16 +20,17 @@ export function checkClientVersion(headers: Headers): void {
  * state no version, and would drop variables and build records that they do not know.
  */
 export function checkReleaseClient(headers: Headers, body: unknown): void {
-  if (headers["user-agent"] === undefined && hasOutdatedForm(headers, body)) throw refusal(headers);
+  if (hasOutdatedForm(headers, body)) throw refusal(headers);
 }
 
 function hasOutdatedForm(headers: Headers, body: unknown): boolean {
   const [files, inputs] = [field(body, "Files"), field(body, "Inputs")];
   // The console, `skep env` and rollbacks name no compose files.
   const isDeploy = Array.isArray(files) && files.length > 0;
-  if (!inputs)
-    return isDeploy && headers[clientHeader] === undefined && Boolean(field(body, "Client"));
-  return !field(body, "Revision") || (isDeploy && !field(inputs, "Builds"));
+  if (inputs) return !field(body, "Revision") || (isDeploy && !field(inputs, "Builds"));
+  // Other programs may leave out the inputs too, but they name themselves.
+  const isNamed = headers["user-agent"] !== undefined || headers[clientHeader] !== undefined;
+  return isDeploy && !isNamed && Boolean(field(body, "Client"));
 }
 
 function refusal(headers: Headers, version?: string): HttpError {

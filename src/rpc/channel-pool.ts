@@ -25,10 +25,7 @@ export interface StreamOptions {
   readonly signal?: AbortSignal;
   /** The default is no limit. */
   readonly timeoutMs?: number;
-  /**
-   * Called when the server has accepted the call, which may be long before the first message. Older servers
-   * send both together.
-   */
+  /** Called when the server has accepted the call, which may be long before the first message. */
   readonly onAccepted?: () => void;
 }
 

@@ -4,20 +4,18 @@ import type {
   StoreSnapshotChunk,
   StoreSnapshotChunkInput,
 } from "../gen/skep/StoreSnapshotChunk.ts";
-import {
-  barrierForOldest,
-  formatFor,
-  unsupportedFeaturesReason,
-} from "../model/features/stored-features.ts";
+import { unsupportedFeaturesReason } from "../model/features/stored-features.ts";
 import { messageCodec } from "../rpc/load-proto.ts";
 import { objectField, tableOfField } from "./object-codecs.ts";
 import type { ObjectOf, TableName } from "./objects.ts";
 import type { SharingCodec } from "./sharing-codec.ts";
-import { bytesField, FieldReader, FieldWriter } from "./wire.ts";
+import { FieldReader, FieldWriter } from "./wire.ts";
 
 // Format: a sequence of frames, each a 4-byte length and a StoreSnapshotChunk. The first frame contains version,
 // index and the features in use, and an empty frame is the end. Frames may cross the borders of the chunks that transport them.
 
+// Formats 1 and 2 have the same content. A stored header may end with a cluster whose field `tunnel_keys` has an invalid
+// wire type, which decodes only as long as the schema has that field.
 const formatVersionMax = 2;
 const headBytes = 4;
 const frameBytes = 32 * 1024;
@@ -39,7 +37,7 @@ export async function* writeSnapshot(
   features: readonly string[] = [],
 ): AsyncGenerator<Uint8Array, void, void> {
   const writer = new FieldWriter();
-  yield frame(headerOf(index, features));
+  yield frame(header.encode({ formatVersion: 1, appliedIndex: index, features: [...features] }));
   let encodedObjects = 0;
   for (const { table, objects } of content) {
     for (const object of objects) {
@@ -128,15 +126,6 @@ export class SnapshotReader {
     this.#rest = this.#rest.subarray(headBytes + length);
     return body;
   }
-}
-
-function headerOf(appliedIndex: number, features: readonly string[]): Uint8Array {
-  const formatVersion = formatFor(features);
-  const fields = header.encode({ formatVersion, appliedIndex, features: [...features] });
-  if (features.length === 0 || formatVersion > 1) return fields;
-  // The oldest version of Skep does not check `features`, but must reject this snapshot. So append a dummy cluster
-  // whose field 11 (`tunnel_keys`) that version cannot decode. Later versions decode the dummy and ignore it.
-  return Buffer.concat([fields, ...bytesField(objectField.cluster, barrierForOldest(11))]);
 }
 
 function indexOf(body: Uint8Array): number {

@@ -196,14 +196,6 @@ export class Worker<Platform extends WorkerPlatform = WorkerPlatform> implements
     return this.#tasks.network.paths.usable;
   }
 
-  /**
-   * Sets or clears the downgrade barrier, a record that stops an incompatible older version from reading the task
-   * store.
-   */
-  setBarrier(isSet: boolean): Promise<void> {
-    return this.#store.setBarrier(isSet);
-  }
-
   /** Whether the node is connected to a leader. */
   get hasSession(): boolean {
     return this.#session?.signal.aborted === false;

@@ -40,7 +40,7 @@ export async function findKnownSwarm(
   const isInactive = daemon?.state === "inactive";
   const listsSeveralManagers = endpoint.host.includes(",");
   if (endpoint.context !== undefined || listsSeveralManagers) {
-    // Contexts written by older versions have no cluster ID, but those from `node add` always have a socket path.
+    // A stored context may have no cluster ID, but those from `node add` always have a socket path.
     const hadSwarm =
       endpoint.cluster !== undefined || (address.kind === "ssh" && address.path !== undefined);
     return isInactive && !hadSwarm ? {} : { unreachable: { ...endpoint, why } };

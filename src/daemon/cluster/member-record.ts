@@ -42,15 +42,13 @@ export class MemberRecord {
   }
 
   /**
-   * Stores the features that the node now depends on, so that an older Skep version without them refuses to start it.
+   * Stores the features that the node now depends on, so that a release without them refuses to start it.
    */
   saveFeatures(cluster: Cluster | undefined, worker: Worker): void {
     const features = neededFeatures(this.#state, cluster, worker.assigned());
     if (String(features) === this.#writtenFeatures) return;
     this.#writtenFeatures = String(features);
-    // The downgrade barrier stops an incompatible version from reading the task store.
-    const saved = [this.change({ features }), worker.setBarrier(features.length > 0)];
-    Promise.all(saved).catch((error: unknown) => {
+    this.change({ features }).catch((error: unknown) => {
       this.#writtenFeatures = undefined;
       const err = errorMessage(error);
       this.#deps.log.warn({ err }, "could not store the features that this node depends on");

@@ -1,7 +1,7 @@
 import { ClusterError, failedPrecondition } from "../../base/errors.ts";
 import { parseJsonRecord } from "../../base/json-record.ts";
 import { replaceNode } from "../../ca/node/replace-node.ts";
-import { formatFor, unsupportedFeaturesReason } from "../../model/features/stored-features.ts";
+import { unsupportedFeaturesReason } from "../../model/features/stored-features.ts";
 import type { EpochEnd, ManagerAddress } from "../../rpc/discovery/announcement.ts";
 import type { AddressOrigins } from "../config/address-origins.ts";
 import { checkFormat, checksumOf, withChecksum } from "./checked-file.ts";
@@ -20,7 +20,7 @@ export interface StoredEpoch {
 
 /** What a node must remember of its swarm to start there again after a restart; stored in `swarm/member.json`. */
 export interface MemberState {
-  /** Always 1 in memory. On disk, the version is derived from `features` by `formatFor`. */
+  /** Formats 1 and 2 have the same fields, and both are read as 1. */
   readonly formatVersion: 1;
   readonly nodeId: string;
   readonly clusterId: string;
@@ -65,7 +65,7 @@ export interface MemberState {
 const formatVersionMax = 2;
 const recoveryAdvice = `put back a good copy, or ${replaceNode}`;
 
-/** The stored managers. They have no node ids if `managers` was changed alone, as older versions do. */
+/** The stored managers. They have no node ids unless `knownManagers` matches `managers`. */
 export function storedManagers({
   managers,
   knownManagers,
@@ -76,8 +76,7 @@ export function storedManagers({
 
 /** The text of member.json. */
 export function encodeMember(state: MemberState): string {
-  const formatVersion = formatFor(state.features ?? []);
-  return withChecksum({ ...state, formatVersion });
+  return withChecksum(state);
 }
 
 /**
@@ -92,7 +91,6 @@ export function decodeMember(text: string, path: string): MemberState {
   checkFormat(version, formatVersionMax, path);
   // Format 1 does not demand a checksum.
   const isIntact = checksum === undefined || checksum === checksumOf(body);
-  // Both formats have the same fields, and the version is always 1 in memory.
   const state = version === formatVersionMax ? { ...body, formatVersion: 1 } : body;
   if (!isIntact || !isMemberState(state)) throw damagedMemberError(path);
   const refusal = unsupportedFeaturesReason(state.features ?? []);

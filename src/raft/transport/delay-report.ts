@@ -19,7 +19,7 @@ export interface LostTerm extends Delay {
 /** Members remember and report only the latest ones. */
 export const lostTermsMax = 20;
 
-/** What members tell each other about delays. The core does not read it, and older versions ignore it. */
+/** What members tell each other about delays. The core does not read it. */
 export interface DelayReport {
   /** The sender's longest pause and its longest write in the last seconds. */
   readonly starvedMs: number;

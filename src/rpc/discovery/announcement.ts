@@ -26,7 +26,7 @@ export interface Announcement {
 /** A node of this cluster that has presented its certificate at `address`. */
 export interface Contact extends PeerIdentity {
   readonly address: string;
-  /** Undefined if the node runs an older version, or does not accept the caller's certificate. */
+  /** Undefined if the node does not accept the caller's certificate. */
   readonly announcement?: Announcement | undefined;
 }
 

@@ -16,8 +16,6 @@ import {
 
 /** The name of the protocol in TLS (ALPN). */
 export const discoveryProtocol = "skep-discovery/1";
-/** An older node selects gRPC instead. Its certificate still says who it is. */
-const offeredProtocols = [discoveryProtocol, "h2"];
 /** A connection is closed after a longer announcement. */
 const announcementBytesMax = 16 * 1024;
 /** The server closes a connection after this time. */
@@ -61,11 +59,10 @@ export async function contactNode(
   signal.addEventListener("abort", close);
   try {
     signal.throwIfAborted();
-    socket = dialNode(address, offeredProtocols, identity, "worker").on("error", () => {});
+    socket = dialNode(address, discoveryProtocol, identity, "worker").on("error", () => {});
     if (!(await completesHandshake(socket))) return undefined;
     const peer = parsePeerSubject(socket.getPeerCertificate().subject, identity.clusterId);
     if (peer instanceof Error) return undefined;
-    if (socket.alpnProtocol !== discoveryProtocol) return { ...peer, address };
     socket.write(encodeAnnouncement(own));
     return { ...peer, address, announcement: await readAnnouncement(socket) };
   } catch {

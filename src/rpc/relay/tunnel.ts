@@ -1,7 +1,6 @@
 import type { Socket } from "node:net";
 import { Duplex, PassThrough } from "node:stream";
 import type { TLSSocket } from "node:tls";
-import { errnoCode } from "../../base/errors.ts";
 import { dialNode, type TlsIdentity } from "../credentials.ts";
 import { greeting, readGreeting, relayProtocol } from "./greeting.ts";
 
@@ -54,11 +53,8 @@ export async function probePath(
     socket = dialManager(path, relayProtocol, identity).on("error", () => {});
     await greet(socket.setNoDelay(true), ""); // a greeting without an address only probes
     return true;
-  } catch (error) {
-    // An older manager rejects the protocol, which proves that it is reachable. Never use a relay for it, because it
-    // would mistake the relay's address for this node's.
-    const isOlder = errnoCode(error) === "ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL";
-    return isOlder && path.relay === undefined;
+  } catch {
+    return false;
   } finally {
     signal.removeEventListener("abort", close);
     close();

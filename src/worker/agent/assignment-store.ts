@@ -18,7 +18,6 @@ import type { Task, TaskInput } from "../../gen/skep/Task.ts";
 import type { TaskStatus, TaskStatusInput } from "../../gen/skep/TaskStatus.ts";
 import { type MessageCodec, messageCodec } from "../../rpc/load-proto.ts";
 import { type AssignmentDelta, type AssignmentSet, emptyAssignmentSet } from "./assignment-set.ts";
-import { barrier } from "./older-versions/store-barrier.ts";
 
 type Operation = { type: "put"; key: string; value: Buffer } | { type: "del"; key: string };
 
@@ -31,6 +30,9 @@ const endpointCodec = messageCodec<EndpointAssignmentInput, EndpointAssignment>(
 );
 const serviceCodec = messageCodec<ServiceAssignmentInput, ServiceAssignment>("ServiceAssignment");
 const statusCodec = messageCodec<TaskStatusInput, TaskStatus>("TaskStatus");
+
+/** A stored record that is no service, and whose value is not valid Protobuf. */
+const placeholderKey = "service/barrier";
 
 /**
  * Stores the node's assignments and the states of its tasks, so that a restarted daemon can continue without a manager.
@@ -111,13 +113,6 @@ export class AssignmentStore {
     return this.#write([{ type: "del", key: `status/${taskId}` }]);
   }
 
-  /**
-   * Sets or clears the downgrade barrier, a record that stops an incompatible older version from reading this store.
-   */
-  setBarrier(isSet: boolean): Promise<void> {
-    return this.#write([isSet ? { type: "put", ...barrier } : { type: "del", key: barrier.key }]);
-  }
-
   async close(): Promise<void> {
     await this.#writeQueue;
     if (this.#unwritten.size > 0) await this.#writeNow([]).catch(() => {});
@@ -152,7 +147,7 @@ export class AssignmentStore {
     const found = new Map<string, T>();
     // "0" follows "/" in ASCII, so this range covers exactly the keys with the prefix.
     for await (const [key, value] of this.#db.iterator({ gte: `${prefix}/`, lt: `${prefix}0` })) {
-      if (key !== barrier.key) found.set(key.slice(prefix.length + 1), codec.decode(value));
+      if (key !== placeholderKey) found.set(key.slice(prefix.length + 1), codec.decode(value));
     }
     return found;
   }

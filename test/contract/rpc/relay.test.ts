@@ -91,15 +91,6 @@ describe("the relay", () => {
     await assert.rejects(call(), { details: { sent: "no" } });
   });
 
-  it("reaches an older manager only directly", async () => {
-    const older = await start("manager", false);
-    managers.push(older);
-    assert.deepEqual(
-      [await probe(older), await probe(older, relay), await probe(manager, older)],
-      [true, false, false],
-    );
-  });
-
   it("limits the tunnels of each node", async () => {
     for (let count = 0; count < tunnelsPerNodeMax; count += 1) await echo(Buffer.from("a"));
     assert.equal(await probe(manager, relay), false);

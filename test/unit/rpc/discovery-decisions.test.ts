@@ -18,7 +18,7 @@ function at(address: string, nodeId: string, { m1At = address, instanceId = "i1"
   return { address, nodeId, role: nodeId.startsWith("m") ? "manager" : "worker", announcement };
 }
 
-const older = (address: string): Contact => ({ address, nodeId: "m1", role: "manager" });
+const silent = (address: string): Contact => ({ address, nodeId: "m1", role: "manager" });
 
 describe("chooseAddress", () => {
   const clone = at("new", "m1", { instanceId: "i2" });
@@ -29,8 +29,11 @@ describe("chooseAddress", () => {
     "ignores what other nodes claim": [[at("w", "w1", { m1At: "new" })], "old"],
     "ignores a node that was demoted": [[{ ...at("new", "m1"), role: "worker" }], "old"],
     "ignores a clone while the original answers": [[clone, at("old", "m1")], "old"],
-    "ignores a clone while an original of an older version answers": [[clone, older("old")], "old"],
-    "follows a manager of an older version": [[older("new")], "new"],
+    "ignores a clone while an original without an announcement answers": [
+      [clone, silent("old")],
+      "old",
+    ],
+    "follows a manager without an announcement": [[silent("new")], "new"],
     "takes the source address behind NAT": [[at("nat", "m1", { m1At: "old" })], "nat"],
     "prefers the advertised address to a second interface": [
       [at("eth1", "m1", { m1At: "new" }), at("new", "m1")],
@@ -66,14 +69,14 @@ describe("findOriginal", () => {
 
 describe("possibleCopies", () => {
   const reached = (id: string, lastIndex: number): Contact => ({
-    ...older("new"),
+    ...silent("new"),
     announcement: { instanceId: "i1", managers: [], epochs: [{ id, lastIndex }] },
   });
   const cases: Record<string, [contacts: Contact[], managers: string[], want: string[]]> = {
     "exclude a manager that has the entry": [[reached("e1", 10)], ["m1"], []],
     "include one that was copied before the entry": [[reached("e1", 9)], ["m1"], ["new"]],
     "include one that has entries of its own instead": [[reached("e2", 99)], ["m1"], ["new"]],
-    "include one of an older version": [[older("new")], ["m1"], ["new"]],
+    "include one without an announcement": [[silent("new")], ["m1"], ["new"]],
     "exclude one of several managers, which may lag": [[reached("e1", 9)], ["m1", "m2"], []],
     "exclude workers": [[at("new", "w1")], ["m1"], []],
     "are none while the manager answers": [[at("old", "m1"), reached("e1", 9)], ["m1"], []],

@@ -48,11 +48,6 @@ describe("an exchange of announcements", () => {
     assert.deepEqual(received, [[{ nodeId: "w1", sourceIp: "127.0.0.1" }, announcement("caller")]]);
   });
 
-  it("identifies a node of an older version", async () => {
-    const address = await listen({ isOlder: true });
-    assert.deepEqual(await contact(address), { nodeId: "m1", role: "manager", address });
-  });
-
   it("tells a removed node nothing", async () => {
     const address = await listen({ refuse: () => "removed" });
     assert.deepEqual([(await contact(address))?.announcement, received], [undefined, []]);

@@ -26,7 +26,6 @@ import { withSharedFiles } from "../data/managed/shared-files.ts";
 import { admitExpiry } from "../stacks/expiry/admit.ts";
 import { withCurrentContent } from "../stacks/variables/based-request.ts";
 import { withEarlierInputs } from "../stacks/variables/earlier-inputs.ts";
-import { admitOlderBuilds } from "../stacks/variables/older-versions/clients.ts";
 import {
   admitInputs,
   storeChangedVariables,
@@ -165,8 +164,7 @@ export function acceptRelease(
     ),
     ...stoppedServiceWarnings(stack, steps),
     ...(request.isRollback ? encryptionWarnings(tx, content) : []),
-    ...admitInputs(tx, request, release, serving),
-    ...admitOlderBuilds(rawRequest, releases),
+    ...admitInputs(tx, request, release),
     ...damageWarnings(release.steps),
     ...staleFilesWarnings(tx, release),
     ...sharedFileWarnings(tx, release, context),

@@ -123,7 +123,7 @@ describe("the stored env files of a stack", () => {
     });
     const old = await request();
     await shop.env("set PW=hunter2");
-    await assert.rejects(client.releases.deploy("shop", old), /would undo PW; upgrade it/);
+    await assert.rejects(client.releases.deploy("shop", old), /would undo PW; use `skep deploy`/);
     assert.match(
       (await client.releases.dryRunDeploy("shop", await request())).Warnings.join(),
       /does not read/,

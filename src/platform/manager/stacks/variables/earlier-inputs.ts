@@ -21,11 +21,7 @@ export function withEarlierInputs(
   // `skep env` sends only a delta, against the release whose number is `basedOn`.
   const isDelta = Boolean(origin.inputs.basedOn);
   if (isDelta || request.isRollback) return request;
-  const { earlier: _, ...requested } = origin.inputs;
-  // A request without versions of build secrets inherits them, because later builds need them.
-  const inherited = hasSecretVersions(current) ? current?.origin?.inputs?.builds : undefined;
-  const builds = requested.builds ?? inherited;
-  const inputs = { ...requested, ...(builds && { builds }) };
+  const { earlier: _, ...inputs } = origin.inputs;
   const groups: ServiceInputs[] = [];
   let length = 0;
   for (const recorded of current ? groupsOf(current) : []) {
@@ -44,10 +40,6 @@ export function withEarlierInputs(
     ...request,
     origin: { ...origin, inputs: { ...inputs, ...(groups.length > 0 && { earlier: { groups } }) } },
   };
-}
-
-export function hasSecretVersions(release: Release | undefined): boolean {
-  return Object.keys(release?.origin?.inputs?.builds?.secretVersions ?? {}).length > 0;
 }
 
 /** Groups a release's services by the inputs from which they were last deployed, newest first. */

@@ -3,8 +3,6 @@ import { checkVariables } from "../../../../api/syntax/variables/limits.ts";
 import { invalidArgument } from "../../../../base/errors.ts";
 import type { ChangeVariablesRequest } from "../../../../gen/skep/ChangeVariablesRequest.ts";
 import type { Imports } from "../../../../gen/skep/Imports.ts";
-import { recordFeature } from "../../../../manager/features/record-features.ts";
-import { requireFeature } from "../../../../model/features/availability.ts";
 import { toTimestamp } from "../../../../model/time.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 
@@ -30,17 +28,12 @@ export function importsAffectValues({ files, marks }: Imports): boolean {
   return files.length > 0 || Object.values(marks).includes("removed");
 }
 
-/** Throws INVALID_ARGUMENT past a limit, and FAILED_PRECONDITION while a manager is too old. */
+/** Throws INVALID_ARGUMENT past a limit. */
 export function admitChange(
   tx: Transaction,
   { stack, values, removed, imports }: ChangeVariablesRequest,
 ): void {
-  if (imports && importsAffectValues(imports)) {
-    requireFeature(tx, "env-files", `stack ${stack}`);
-    recordFeature(tx, "env-files");
-  }
   if (Object.keys(values).length === 0 && isEmpty(imports)) return;
-  requireFeature(tx, "variables", `stack ${stack}`);
   const staying = [...storedValues(tx, stack)].filter(([name]) => !removed.includes(name));
   const imported = importedValues(imports ?? storedImports(tx, stack));
   checkVariables({ ...Object.fromEntries([...imported, ...staying]), ...values });

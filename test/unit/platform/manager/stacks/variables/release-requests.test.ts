@@ -1,4 +1,3 @@
-import assert from "node:assert/strict";
 import { hiddenValue } from "../../../../../../src/api/syntax/diff-values.ts";
 import type { CreateReleaseRequest } from "../../../../../../src/gen/skep/CreateReleaseRequest.ts";
 import type { ReleaseInput } from "../../../../../../src/gen/skep/Release.ts";
@@ -13,8 +12,7 @@ import {
   hiddenOf,
   maskedStatus,
 } from "../../../../../../src/platform/manager/stacks/variables/hidden.ts";
-import { admitOlderRequest } from "../../../../../../src/platform/manager/stacks/variables/older-versions/clients.ts";
-import { stackChanged } from "../../../../../../src/platform/manager/stacks/variables/revision.ts";
+import { admitUnreadVariables } from "../../../../../../src/platform/manager/stacks/variables/unread-variables.ts";
 import { completeObject } from "../../../../../../src/store/object-codecs.ts";
 import { aFile, type State, stateWith } from "../../../../../support/fakes/states.ts";
 import { having, partOf, refused, table } from "../../../../../support/tables.ts";
@@ -31,39 +29,22 @@ const change = (from: string, to: string) => ({
   spec: web({ env: [to] }).spec,
 });
 const [warned, fromFiles] = [having([/^this deploy does not read/]), { files: ["compose.yaml"] }];
-const isOutdated = (call: () => unknown) =>
-  assert.throws(call, { message: stackChanged("shop").message });
 
 table(
-  "the request of an older client",
+  "a deploy that has not read the variables",
   ([stored, origin, ...steps]: [
     StackVariablesInput,
     ReleaseOriginInput,
     ...ReleaseStepInput[],
   ]) => {
     const next = releaseWith({ origin, steps });
-    return admitOlderRequest(
+    return admitUnreadVariables(
       stateWith({ variables: [{ id: "shop", ...stored }] }),
       partOf<CreateReleaseRequest>({ origin: next.origin }),
       next,
-      releaseWith({}),
     );
   },
   {
-    "may be based on the present release": [[{}, { inputs: { basedOn: 1 } }], []],
-    "may not be based on another": [[{}, { inputs: { basedOn: 2 } }], isOutdated],
-    "may change a variable": [
-      [storing("old"), { inputs: { stored: { KEY: "new" }, changed: ["KEY"] } }],
-      [],
-    ],
-    "may not have missed a change": [
-      [storing("new"), { inputs: { stored: { KEY: "old" } } }],
-      isOutdated,
-    ],
-    "cannot edit beside imported files": [
-      [{ imports }, { inputs: { basedOn: 1 } }],
-      refused(/from their files/),
-    ],
     "is warned of a removed import": [[{ imports: { marks: { ".env": "removed" } } }, {}], warned],
     "may not drop a secret value": [
       [storing(password), fromFiles, change(`URL=db:${password}`, "URL=db")],

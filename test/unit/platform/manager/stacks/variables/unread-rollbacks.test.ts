@@ -1,12 +1,12 @@
-import { admitOlderRequest } from "../../../../../../src/platform/manager/stacks/variables/older-versions/clients.ts";
+import { admitUnreadVariables } from "../../../../../../src/platform/manager/stacks/variables/unread-variables.ts";
 import { completeObject } from "../../../../../../src/store/object-codecs.ts";
 import { stateWith } from "../../../../../support/fakes/states.ts";
 import { having, partOf, table } from "../../../../../support/tables.ts";
 
 table(
-  "a rollback by an older client",
+  "a rollback by a client that has not read the variables",
   (stored: Record<string, string>) =>
-    admitOlderRequest(
+    admitUnreadVariables(
       stateWith({ variables: [{ id: "shop", variables: [{ name: "A", value: "1" }] }] }),
       partOf({ isRollback: true }),
       completeObject("release", {
@@ -15,7 +15,6 @@ table(
         rollbackTo: 3,
         origin: { inputs: { stored } },
       }),
-      undefined,
     ),
   {
     "has no warning if the values are the stored ones": [{ A: "1" }, []],
