@@ -5,7 +5,6 @@ import { rotationReconciler } from "./ca/ca-rotation.ts";
 import { type Loop, startAll } from "./common/loop.ts";
 import { networkReaper } from "./control/network-reaper.ts";
 import { tunnelKeysReconciler } from "./encryption/tunnel-keys.ts";
-import { featureRecorder } from "./features/record-features.ts";
 import { electionRecorder } from "./membership/election-recorder.ts";
 import { RoleManager, type RoleManagerDeps } from "./membership/role-manager.ts";
 import { type OrchestrationDeps, startOrchestration } from "./orchestrator/orchestration.ts";
@@ -20,7 +19,6 @@ export function startLeaderLoops(deps: LeaderLoopDeps, platformLoops: readonly L
   return startAll([
     startAllocator(deps),
     startOrchestration(deps),
-    new ReconcileLoop(featureRecorder, deps),
     new ReconcileLoop(electionRecorder(deps.raft), deps),
     ...platformLoops,
     new SchedulerLoop(deps),

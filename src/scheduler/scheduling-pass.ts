@@ -1,7 +1,7 @@
 import type { GenericResource } from "../gen/skep/GenericResource.ts";
 import type { Network } from "../gen/skep/Network.ts";
 import type { Task } from "../gen/skep/Task.ts";
-import { requiredFeaturesOfTask } from "../model/features/uses.ts";
+import { requiredFeaturesOfTask } from "../model/features/features.ts";
 import { isAttachment } from "../model/networks/attachment.ts";
 import type { BrokenPair } from "../model/networks/path-verdicts.ts";
 import { privilegesOf } from "../model/privileges/task-privileges.ts";

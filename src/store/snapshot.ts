@@ -4,7 +4,7 @@ import type {
   StoreSnapshotChunk,
   StoreSnapshotChunkInput,
 } from "../gen/skep/StoreSnapshotChunk.ts";
-import { unsupportedFeaturesReason } from "../model/features/stored-features.ts";
+import { unsupportedFeaturesReason } from "../model/features/features.ts";
 import { messageCodec } from "../rpc/load-proto.ts";
 import { objectField, tableOfField } from "./object-codecs.ts";
 import type { ObjectOf, TableName } from "./objects.ts";

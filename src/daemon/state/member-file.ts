@@ -1,7 +1,7 @@
 import { ClusterError, failedPrecondition } from "../../base/errors.ts";
 import { parseJsonRecord } from "../../base/json-record.ts";
 import { replaceNode } from "../../ca/node/replace-node.ts";
-import { unsupportedFeaturesReason } from "../../model/features/stored-features.ts";
+import { unsupportedFeaturesReason } from "../../model/features/features.ts";
 import type { EpochEnd, ManagerAddress } from "../../rpc/discovery/announcement.ts";
 import type { AddressOrigins } from "../config/address-origins.ts";
 import { checkFormat, checksumOf, withChecksum } from "./checked-file.ts";

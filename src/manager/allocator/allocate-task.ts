@@ -5,7 +5,6 @@ import type { NetworkAttachment } from "../../gen/skep/NetworkAttachment.ts";
 import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import { needsOfNetwork } from "../../model/features/uses.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
 import { isOverlay } from "../../model/networks/network-drivers.ts";
 import { routesOf } from "../../model/routes/service-routes.ts";
@@ -57,7 +56,6 @@ export function allocateAttachments(
       networkId: network.id,
       addresses,
       aliases: [...aliases],
-      ...needsOfNetwork(network.spec),
     });
     return undefined;
   };

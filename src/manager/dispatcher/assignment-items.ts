@@ -12,7 +12,6 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceAssignment } from "../../gen/skep/ServiceAssignment.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { defaultVxlanPort } from "../../model/defaults.ts";
-import { needsOfNetwork } from "../../model/features/uses.ts";
 import { keepsAddresses, mayStillRun } from "../../model/may-still-run.ts";
 import {
   drainPeriodMs,
@@ -118,7 +117,6 @@ export function networkItem(
     // A single subnet is already described by `subnet` and `gateway`.
     ...((network.ipam?.configs.length ?? 0) > 1 && { ipam: network.ipam }),
     ...(!isOverlay(network) && { localSpec: network.spec }),
-    ...needsOfNetwork(network.spec),
   };
 }
 

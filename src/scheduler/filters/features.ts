@@ -1,8 +1,11 @@
-import { describeFeatures, hasFeature } from "../../model/features/features.ts";
-import { requiredFeaturesOfTask } from "../../model/features/uses.ts";
+import {
+  describeFeatures,
+  hasFeature,
+  requiredFeaturesOfTask,
+} from "../../model/features/features.ts";
 import { type Filter, formatNodeCount } from "./filter.ts";
 
-/** Checks that the node's version of Skep has the features that the task and its networks need. */
+/** Checks that the node's version of Skep has the features that the task needs. */
 export const featuresFilter: Filter = {
   isFixed: true,
   appliesTo: (task) => requiredFeaturesOfTask(task).length > 0,

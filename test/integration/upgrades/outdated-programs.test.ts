@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { type CommandResult, tryCommand } from "../../../src/base/command.ts";
+import { baselineFeatures } from "../../../src/model/features/baseline.ts";
 import {
   nodesOf,
   pidsOf,
@@ -148,6 +149,8 @@ describe("a swarm that is older than the previous release", function () {
     await at(2).restartAs(previous);
     await untilStates(at(1), "h2 ready reachable");
     await cluster.converged("web", 4);
+    const released = await import(join(previous, "dist/src/model/features/features.js"));
+    assert.deepEqual(new Set(baselineFeatures), new Set(released.featureNames));
     assert.deepEqual(pidsOf(await cluster.containersOf("web")), pids);
   });
 

@@ -8,7 +8,7 @@ import type { ServiceSpecInput } from "../../../src/gen/skep/ServiceSpec.ts";
 import type { TaskSpec } from "../../../src/gen/skep/TaskSpec.ts";
 import type { Volume, VolumeInput } from "../../../src/gen/skep/Volume.ts";
 import type { VolumeCopyInput } from "../../../src/gen/skep/VolumeCopy.ts";
-import { features } from "../../../src/model/features/features.ts";
+import { featureNames } from "../../../src/model/features/features.ts";
 import { completeObject } from "../../../src/store/object-codecs.ts";
 import { type InputOf, type TableName, tableNames } from "../../../src/store/objects.ts";
 import type { Transaction } from "../../../src/store/store-view.ts";
@@ -36,7 +36,7 @@ export function aHost(
 ): Node {
   return aNode({
     id: `node${n}`,
-    description: { hostname: `host${n}`, features: Object.keys(features), ...description },
+    description: { hostname: `host${n}`, features: [...featureNames], ...description },
     ...given,
   });
 }

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { parseCollector } from "../../../src/api/syntax/log-collector.ts";
 import { must } from "../../../src/base/assert.ts";
-import { featuresOfCluster } from "../../../src/model/features/uses.ts";
 import { checkCollectLogs } from "../../../src/model/log-collector.ts";
 import { validateClusterSpec } from "../../../src/model/validate/cluster.ts";
 import { OutsideCa } from "../../support/certificates/site-certificates.ts";
@@ -37,11 +36,6 @@ describe("the setting of the log collector", () => {
       ca.root.replace("MI", "AA"),
     ])
       assert.throws(() => check("tls://logs.test", wrong), /log-collector-ca/);
-  });
-
-  it("needs managers that know it, unless it is off", () => {
-    assert.deepEqual(featuresOfCluster(clusterWith("tcp://logs.test")), ["log-collector"]);
-    assert.deepEqual(featuresOfCluster(clusterWith("off")), []);
   });
 
   it("takes only true or false from a container", () => {

@@ -6,7 +6,6 @@ import {
 } from "../../../src/api/syntax/routes/route-text.ts";
 import type { ServiceSpecInput } from "../../../src/gen/skep/ServiceSpec.ts";
 import { isTaskDirty } from "../../../src/manager/orchestrator/dirty.ts";
-import { featuresOfService } from "../../../src/model/features/uses.ts";
 import {
   checkRoutes,
   previousPortsOf,
@@ -125,11 +124,6 @@ describe("the routes of a service", () => {
     );
     const task = aTaskSpec({ networks: [{ target: "host" }] });
     assert.throws(() => checkRoutes(specOf("a.test:80", { task })), /host's network/);
-  });
-
-  it("need the feature, unless an earlier version has stored a label that means nothing", () => {
-    assert.deepEqual(featuresOfService(specOf("a.test:80")), ["routes"]);
-    assert.deepEqual(featuresOfService(specOf("mine")), []);
   });
 
   for (const [before, after, isReplaced, formerPorts] of [

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import type { ServiceJson } from "../../../src/api/wire/service.ts";
-import { features } from "../../../src/model/features/features.ts";
 import { validateServiceSpec } from "../../../src/model/validate/service.ts";
 import { planStack } from "../../../src/project/plan/plan-stack.ts";
 import { upNotes, withUpSteps } from "../../../src/project/plan/present-services.ts";
@@ -178,7 +177,6 @@ describe("the meaning of docker compose up", () => {
           [...rightsForService(stored(keys), names)].some(({ right }) => right === "admin"),
           needsAdmin,
         );
-        assert.equal(features["container-options"].task?.(stored(keys).task, {}), true);
       });
     }
 

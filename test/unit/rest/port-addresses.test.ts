@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import type { ServiceSpec } from "../../../src/gen/skep/ServiceSpec.ts";
-import { featuresOfService } from "../../../src/model/features/uses.ts";
 import { checkEndpoint } from "../../../src/model/validate/endpoint.ts";
 import { formatPort, parsePublish } from "../../../src/project/values/ports.ts";
 import { portJson } from "../../../src/rest/translate/services/endpoint.ts";
@@ -93,11 +92,6 @@ describe("an update by a client that drops the addresses of ports", () => {
 });
 
 describe("a spec with bound ports", () => {
-  it("needs the feature", () => {
-    assert.deepEqual(featuresOfService(specOf("1:2", "127.0.0.1:1")), ["port-addresses"]);
-    assert.deepEqual(featuresOfService(specOf("1:2")), []);
-  });
-
   it("gets a warning if the label names no published port", () => {
     assert.match(addressLabelWarnings(specOf("1:2", "127.0.0.1:2")).join(), /port 2\/tcp/);
   });

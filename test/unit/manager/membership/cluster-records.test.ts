@@ -1,8 +1,4 @@
 import { changeNode } from "../../../../src/manager/common/change-node.ts";
-import {
-  featureRecorder,
-  recordFeature,
-} from "../../../../src/manager/features/record-features.ts";
 import { electionRecorder } from "../../../../src/manager/membership/election-recorder.ts";
 import { leaderAddressOf } from "../../../../src/manager/membership/raft-control.ts";
 import { newRaftId } from "../../../../src/manager/membership/raft-membership.ts";
@@ -12,38 +8,10 @@ import {
   recordRemoved,
   refusalOf,
 } from "../../../../src/manager/membership/removed-members.ts";
-import type { StoreEvent } from "../../../../src/store/objects.ts";
-import { aCluster, aNetwork, aNode } from "../../../support/fakes/builders.ts";
-import { aHost, aVolume, type State, stateWith } from "../../../support/fakes/states.ts";
+import { aCluster, aNode } from "../../../support/fakes/builders.ts";
+import { aHost, type State, stateWith } from "../../../support/fakes/states.ts";
 import { having, partOf, table } from "../../../support/tables.ts";
 import { decided } from "../reconciler-steps.ts";
-
-const ipv6 = { network: [aNetwork({ spec: { ipv6Enabled: true } })] };
-const oldManager = aNode({ role: "MANAGER" });
-
-table(
-  "a feature in use is recorded",
-  (given: State) => decided(featureRecorder, "", { ...ipv6, ...given }).cluster()?.features,
-  {
-    "when all managers have it": [{}, ["ipv6"]],
-    "only once": [{ cluster: [aCluster({ features: ["ipv6"] })] }, ["ipv6"]],
-    "when its table has an object": [{ network: [], volume: [aVolume()] }, ["volumes"]],
-    "not while one lacks it": [{ node: [oldManager] }, []],
-    "not before the cluster exists": [{ cluster: [] }, undefined],
-  },
-);
-
-table("features are reviewed", (event: StoreEvent) => featureRecorder.keysOf(event, stateWith()), {
-  "when an old manager changes": [
-    { table: "node", kind: "update", previous: oldManager, object: aHost(1) },
-    ["features"],
-  ],
-  "not when a worker does": [
-    { table: "node", kind: "update", previous: aNode(), object: aHost(1) },
-    [],
-  ],
-  "not when a node joins": [{ table: "node", kind: "create", object: aHost(1) }, []],
-});
 
 const members = [1, 2].map((raftId) => ({ raftId, nodeId: `node${raftId}`, address: "" }));
 
@@ -156,20 +124,6 @@ table(
   {
     "is that of its member": [2, "node2:2377"],
     "is unknown during an election": [0, undefined],
-  },
-);
-
-table(
-  "a transaction records a feature",
-  (given: State) => {
-    const tx = stateWith(given);
-    recordFeature(tx, "ipv6");
-    return tx.cluster()?.features;
-  },
-  {
-    "at its first use": [{}, ["ipv6"]],
-    "only once": [{ cluster: [aCluster({ features: ["ipv6"] })] }, ["ipv6"]],
-    "not before the cluster exists": [{ cluster: [] }, undefined],
   },
 );
 

@@ -2,15 +2,9 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import {
-  additions,
-  firstVersion,
-  predates,
-} from "../../src/api/syntax/older-versions/first-versions.ts";
-import { features, isFeature } from "../../src/model/features/features.ts";
 
 const source = fileURLToPath(new URL("../../../src", import.meta.url));
-const mayNameVersions = /^(gen|model\/features)\/|(^|\/)older-versions\//;
+const mayNameVersions = /^gen\/|^base\/version(-skew)?\.ts$|(^|\/)migrations\//;
 const forms = [
   /(?<!\d\.?|\brestic |"cdiVersion".*)0\.[1-9]\d*\.\d+(?!\.?\d)/,
   /\bskepd? v?\d+\.\d+(?![.\d]{3})/i,
@@ -21,7 +15,7 @@ const forms = [
 const namesVersion = (line: string) => forms.some((form) => form.test(line));
 
 describe("versions of Skep", () => {
-  it("are named only in model/features and in folders called older-versions", () => {
+  it("are named only where they are defined, and in folders called migrations", () => {
     const wrong = readdirSync(source, { recursive: true, encoding: "utf8" })
       .filter((path) => /\.tsx?$/.test(path) && !mayNameVersions.test(path))
       .flatMap((path) =>
@@ -43,21 +37,5 @@ describe("versions of Skep", () => {
     ];
     const others = ["10.0.1.0/24", "0.0.0.0", "172.0.2.1", "a share of 0.5", "restic 0.14.0"];
     assert.deepEqual([...versions, ...others].filter(namesVersion), versions);
-  });
-
-  it("are the same for clients as in the table of features", () => {
-    const shared = Object.values(additions)
-      .flat()
-      .flatMap((name) => (isFeature(name) ? name : []));
-    assert.ok(shared.length > 0);
-    for (const name of shared) assert.equal(firstVersion(name), features[name].since, name);
-  });
-
-  it("are compared as numbers, and an unknown one lacks nothing", () => {
-    const versions = [undefined, "", "0.2.0", "0.4.9", "0.5.0", "0.10.0"];
-    assert.deepEqual(
-      versions.filter((version) => predates(version, "named-dns")),
-      ["0.2.0", "0.4.9"],
-    );
   });
 });

@@ -1,0 +1,26 @@
+import { failedPrecondition } from "../../base/errors.ts";
+import { byText } from "../../base/lists.ts";
+import { skepVersion } from "../../base/version.ts";
+import { type Feature, hasFeature } from "../../model/features/features.ts";
+import { isManager } from "../../model/node-role.ts";
+import type { Transaction } from "../../store/store-view.ts";
+
+/**
+ * Records that the cluster uses a feature, for good, because Raft logs keep its entries. Call it in the transaction that
+ * first writes something that needs the feature. Throws FAILED_PRECONDITION while a manager lacks it. `subject` is what
+ * needs it, such as "service db".
+ */
+export function useFeature(tx: Transaction, { name, title }: Feature, subject: string): void {
+  const cluster = tx.cluster();
+  if (cluster === undefined || cluster.features.includes(name)) return;
+  // A manager that is still joining has no description, and is demoted if it turns out to lack the feature.
+  const lacking = [...tx.all("node")]
+    .filter((node) => isManager(node) && node.description && !hasFeature(node.description, name))
+    .map(({ description, id }) => description?.hostname || id)
+    .sort(byText);
+  if (lacking.length > 0)
+    throw failedPrecondition(
+      `${subject} needs ${title} on all managers; upgrade ${lacking.join(", ")} to Skep ${skepVersion} first`,
+    );
+  tx.update("cluster", { ...cluster, features: [...cluster.features, name] });
+}
