@@ -17,17 +17,17 @@ export function checkClientVersion(headers: Headers): void {
 
 /**
  * Throws for the body of a deploy or rollback that only a client older than the previous release sends. Those clients
- * state no version, and would drop variables and build records that they do not know.
+ * state no version, and would revert variables that they have not read.
  */
 export function checkReleaseClient(headers: Headers, body: unknown): void {
   if (hasOutdatedForm(headers, body)) throw refusal(headers);
 }
 
 function hasOutdatedForm(headers: Headers, body: unknown): boolean {
-  const [files, inputs] = [field(body, "Files"), field(body, "Inputs")];
-  // The console, `skep env` and rollbacks name no compose files.
+  if (field(body, "Inputs")) return !field(body, "Revision");
+  // The console and rollbacks name no compose files.
+  const files = field(body, "Files");
   const isDeploy = Array.isArray(files) && files.length > 0;
-  if (inputs) return !field(body, "Revision") || (isDeploy && !field(inputs, "Builds"));
   // Other programs may leave out the inputs too, but they name themselves.
   const isNamed = headers["user-agent"] !== undefined || headers[clientHeader] !== undefined;
   return isDeploy && !isNamed && Boolean(field(body, "Client"));

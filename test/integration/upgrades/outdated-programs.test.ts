@@ -158,7 +158,7 @@ describe("a swarm that is older than the previous release", function () {
     const compose = "services:\n  web:\n    image: skep-web:1\n";
     const file = join(writeFiles(tempFolder("shop"), { "compose.yaml": compose }), "compose.yaml");
     const deploy = (build: string) => runClient(build, at(1), "deploy", "-f", file, "-p", "shop");
-    for (const version of ["0.4.0", "0.6.0"] as const)
+    for (const version of ["0.4.0", "0.5.0"] as const)
       assertRefused(await deploy(await releasedBuild(version)), "skep client.*");
     assert.doesNotMatch(await skep(at(1), "service", "ls"), /shop/);
     const { exitCode, stderr } = await deploy(previous);

@@ -1,3 +1,5 @@
+import { versionHeader } from "../../../src/api/wire/versions.ts";
+import { skepVersion } from "../../../src/base/version.ts";
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -38,8 +40,10 @@ class Daemon {
       .listen(join(folder, NodeID))
       .on("connection", (socket) => this.sockets.push(socket));
     this.server.on("request", ({ method, url }, response) => {
-      this.requests.push(`${method} ${url}`);
-      if (url === "/info") response.end(JSON.stringify({ Swarm }));
+      if (url !== "/version") this.requests.push(`${method} ${url}`);
+      response.setHeader(versionHeader, skepVersion);
+      if (url === "/version") response.end("{}");
+      else if (url === "/info") response.end(JSON.stringify({ Swarm }));
       else if (url === "/nodes") response.end(JSON.stringify([{ Spec: {} }]));
       else this.answer(response);
     });

@@ -21,8 +21,8 @@ table(
   "a request for a release",
   ([headers, body]: [Record<string, string>, unknown]) => checkReleaseClient(headers, body),
   {
-    "may be a deploy with all inputs": [
-      [named, { ...deploy, Revision, Inputs: { Builds: {} } }],
+    "may be a deploy with inputs": [
+      [named, { ...deploy, Revision, Inputs: {} }],
       accepted,
     ],
     "may change only variables": [[named, { Revision, Inputs: { BasedOn: 1 } }], accepted],
@@ -30,13 +30,9 @@ table(
     "may come from a named program": [[{ "user-agent": "curl/8" }, deploy], accepted],
     "may come from a program that names no client": [[{}, { Files: ["a.yaml"] }], accepted],
     "is left to the parser if it is no object": [[{}, 7], accepted],
-    "may not lack the records of builds": [
-      [named, { ...deploy, Revision, Inputs: {} }],
-      refused(/the skep client of ann@laptop has Skep older than/),
-    ],
     "may not have inputs without a revision": [
       [named, { Inputs: { BasedOn: 1 } }],
-      refused(/upgrade it to/),
+      refused(/the skep client of ann@laptop has Skep older than/),
     ],
     "may not be a client's deploy without inputs": [[{}, deploy], refused(/this skep client has/)],
   },

@@ -164,7 +164,7 @@ export function acceptRelease(
     ),
     ...stoppedServiceWarnings(stack, steps),
     ...(request.isRollback ? encryptionWarnings(tx, content) : []),
-    ...admitInputs(tx, request, release),
+    ...admitInputs(tx, request, release, serving),
     ...damageWarnings(release.steps),
     ...staleFilesWarnings(tx, release),
     ...sharedFileWarnings(tx, release, context),

@@ -1,3 +1,4 @@
+import { featureNames } from "../../../../src/model/features/features.ts";
 import assert from "node:assert/strict";
 import { sleep } from "../../../../src/base/clock.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
@@ -115,7 +116,7 @@ describe("a node's certificate", () => {
       });
       const signer = { sign: steps.step("sign", () => ca.root.certificatePem) };
       return caHandlers({ state, signer, clock, random: seededRandom(1) }).issueNodeCertificate(
-        partOf({ token, csr, availability: "ACTIVE" }),
+        partOf({ token, csr, availability: "ACTIVE", features: { names: [...featureNames] } }),
         caller,
       );
     });

@@ -1,14 +1,11 @@
+import { checkClientKeptInputs } from "./outdated-clients.ts";
 import { isDeepStrictEqual } from "node:util";
-import { hiddenValue } from "../../../../api/syntax/diff-values.ts";
-import { failedPrecondition } from "../../../../base/errors.ts";
-import { previousVersion } from "../../../../base/version.ts";
 import type { ChangeVariablesRequest } from "../../../../gen/skep/ChangeVariablesRequest.ts";
 import type { CreateReleaseRequest } from "../../../../gen/skep/CreateReleaseRequest.ts";
 import type { Release } from "../../../../gen/skep/Release.ts";
 import type { ReleaseInputs } from "../../../../gen/skep/ReleaseInputs.ts";
 import type { ReleaseOrigin } from "../../../../gen/skep/ReleaseOrigin.ts";
-import { fileTables } from "../../../../manager/common/file-references.ts";
-import type { StoreView, Transaction } from "../../../../store/store-view.ts";
+import type { Transaction } from "../../../../store/store-view.ts";
 import { admitChange, writeChange } from "./stored.ts";
 import { admitUnreadVariables } from "./unread-variables.ts";
 
@@ -19,10 +16,11 @@ export function admitInputs(
   tx: Transaction,
   request: CreateReleaseRequest,
   release: Release,
+  current: Release | undefined,
 ): string[] {
   const hasRead = request.revision || request.origin?.inputs;
   const warnings = hasRead ? [] : admitUnreadVariables(tx, request, release);
-  checkNothingRedacted(tx, request);
+  checkClientKeptInputs(tx, request, current);
   admitChange(tx, changeOf(release));
   return warnings;
 }
@@ -83,21 +81,4 @@ function changeOf({ stack, origin }: Release): ChangeVariablesRequest {
     values: Object.fromEntries(Object.entries(stored).filter(([name]) => changed.includes(name))),
     removed: changed.filter((name) => !Object.hasOwn(stored, name)),
   };
-}
-
-/** Throws FAILED_PRECONDITION if the placeholder of a redacted variable has been filled into a secret or config. */
-function checkNothingRedacted(view: StoreView, request: CreateReleaseRequest): void {
-  const { basedOn, shell = {} } = request.origin?.inputs ?? {};
-  if (!(basedOn || request.isRollback) || !Object.values(shell).includes(hiddenValue)) return;
-  for (const table of fileTables) {
-    for (const { annotations, data } of request[`${table}s`]) {
-      const name = annotations?.name ?? "";
-      if (!data.includes(hiddenValue)) continue;
-      const hadPlaceholder = view.byName(table, name)?.spec?.data.includes(hiddenValue);
-      if (hadPlaceholder) continue;
-      throw failedPrecondition(
-        `this client would write ${hiddenValue} into the ${table} ${name}; upgrade it to Skep ${previousVersion} or later`,
-      );
-    }
-  }
 }

@@ -60,19 +60,6 @@ table(
   },
 );
 
-table(
-  "whether a change needs managers that know env files",
-  (given: Change) => {
-    const tx = stateWith();
-    admitChange(tx, requestWith(given));
-    return tx.cluster()?.features.includes("env-files");
-  },
-  {
-    "with a file": [{ imports }, true],
-    "without one": [{ imports: noImports }, false],
-  },
-);
-
 const files = [{ kind: "compose" }, { kind: "env" }];
 const present = aRelease(1, { origin: { inputs: { files, changed: ["A"] } } });
 
