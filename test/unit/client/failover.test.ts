@@ -1,5 +1,3 @@
-import { versionHeader } from "../../../src/api/wire/versions.ts";
-import { skepVersion } from "../../../src/base/version.ts";
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -9,6 +7,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import type { LinkStatusJson } from "../../../src/api/wire/link.ts";
+import { versionHeader } from "../../../src/api/wire/versions.ts";
+import { skepVersion } from "../../../src/base/version.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import type { Endpoint } from "../../../src/client/connection/endpoint.ts";
 import { serveLink } from "../../../src/rest/serve-link.ts";

@@ -21,10 +21,7 @@ table(
   "a request for a release",
   ([headers, body]: [Record<string, string>, unknown]) => checkReleaseClient(headers, body),
   {
-    "may be a deploy with inputs": [
-      [named, { ...deploy, Revision, Inputs: {} }],
-      accepted,
-    ],
+    "may be a deploy with inputs": [[named, { ...deploy, Revision, Inputs: {} }], accepted],
     "may change only variables": [[named, { Revision, Inputs: { BasedOn: 1 } }], accepted],
     "may come from the console": [[named, {}], accepted],
     "may come from a named program": [[{ "user-agent": "curl/8" }, deploy], accepted],

@@ -1,4 +1,3 @@
-import { featureNames } from "../../../../src/model/features/features.ts";
 import assert from "node:assert/strict";
 import { sleep } from "../../../../src/base/clock.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
@@ -9,6 +8,7 @@ import { leaveRaft } from "../../../../src/manager/membership/leave-raft.ts";
 import type { RaftControl } from "../../../../src/manager/membership/raft-control.ts";
 import { raftMembershipHandlers } from "../../../../src/manager/membership/raft-membership.ts";
 import { RoleManager } from "../../../../src/manager/membership/role-manager.ts";
+import { featureNames } from "../../../../src/model/features/features.ts";
 import type { CallContext } from "../../../../src/rpc/call.ts";
 import { CaFixture } from "../../../support/certificates/ca-fixtures.ts";
 import { aCluster, aNode } from "../../../support/fakes/builders.ts";

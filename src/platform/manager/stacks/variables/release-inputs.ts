@@ -1,4 +1,3 @@
-import { checkClientKeptInputs } from "./outdated-clients.ts";
 import { isDeepStrictEqual } from "node:util";
 import type { ChangeVariablesRequest } from "../../../../gen/skep/ChangeVariablesRequest.ts";
 import type { CreateReleaseRequest } from "../../../../gen/skep/CreateReleaseRequest.ts";
@@ -6,6 +5,7 @@ import type { Release } from "../../../../gen/skep/Release.ts";
 import type { ReleaseInputs } from "../../../../gen/skep/ReleaseInputs.ts";
 import type { ReleaseOrigin } from "../../../../gen/skep/ReleaseOrigin.ts";
 import type { Transaction } from "../../../../store/store-view.ts";
+import { checkClientKeptInputs } from "./outdated-clients.ts";
 import { admitChange, writeChange } from "./stored.ts";
 import { admitUnreadVariables } from "./unread-variables.ts";
 
