@@ -15,5 +15,8 @@ export function declaredPrograms(files: readonly string[]): string[] | undefined
 /** The names of the programs in a group of scripts/install-deps. */
 export function programsOfGroup(group: string): string[] {
   const lines = execFileSync("scripts/install-deps", ["--list", group], { encoding: "utf8" });
-  return lines.trim().split("\n").map((path) => basename(path));
+  return lines
+    .trim()
+    .split("\n")
+    .map((path) => basename(path));
 }

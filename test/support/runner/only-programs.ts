@@ -6,7 +6,12 @@ import { tempFolder } from "../folders.ts";
 import { programsOfGroup } from "./declared-programs.ts";
 import { declaredVariable, systemFolders } from "./undeclared-calls.ts";
 
-const hidePrograms = ["unshare", "--mount", "--propagation=slave", "test/support/runner/hide-programs"];
+const hidePrograms = [
+  "unshare",
+  "--mount",
+  "--propagation=slave",
+  "test/support/runner/hide-programs",
+];
 
 /**
  * The words before a command whose PATH has only these programs. With `hides`, the others also vanish from the system's

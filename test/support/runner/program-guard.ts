@@ -3,31 +3,44 @@
 import childProcess, { ChildProcess } from "node:child_process";
 import { existsSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
-import { type Call, declaredVariable, undeclaredIn, undeclaredMessage } from "./undeclared-calls.ts";
+import {
+  type Call,
+  declaredVariable,
+  undeclaredIn,
+  undeclaredMessage,
+} from "./undeclared-calls.ts";
 
 const declared = process.env[declaredVariable]?.split(" ");
 const violations: Error[] = [];
 
 export const mochaHooks = {
   afterAll(): void {
-    if (violations[0] !== undefined) throw violations[0];
+    if (violations.length > 0) throw new Error(violations.map(({ stack }) => stack).join("\n"));
   },
 };
 
 if (declared !== undefined) {
   // All asynchronous functions of the module end in this method.
-  guard(ChildProcess.prototype, "spawn", (options: { file: string; args: string[]; envPairs: string[] }) => ({
-    file: options.file,
-    args: options.args.slice(1),
-    path: options.envPairs.find((pair) => pair.startsWith("PATH="))?.slice("PATH=".length) ?? "",
-  }));
+  guard(
+    ChildProcess.prototype,
+    "spawn",
+    (options: { file: string; args: string[]; envPairs: string[] }) => ({
+      file: options.file,
+      args: options.args.slice(1),
+      path: options.envPairs.find((pair) => pair.startsWith("PATH="))?.slice("PATH=".length) ?? "",
+    }),
+  );
   guard(childProcess, "spawnSync", synchronousCall);
   guard(childProcess, "execFileSync", synchronousCall);
   guard(childProcess, "execSync", (script: string) => ({ file: "sh", args: [script], path: "" }));
   syncBuiltinESMExports();
 }
 
-function guard<Args extends unknown[]>(owner: object, name: string, callOf: (...args: Args) => Call): void {
+function guard<Args extends unknown[]>(
+  owner: object,
+  name: string,
+  callOf: (...args: Args) => Call,
+): void {
   const original = Reflect.get(owner, name) as (...args: Args) => unknown;
   Reflect.set(owner, name, function (this: unknown, ...args: Args) {
     const program = undeclaredIn(callOf(...args), declared ?? [], existsSync);

@@ -65,6 +65,7 @@ export const requirements: Readonly<Record<string, readonly string[]>> = {
     "unit/rpc/request-limits",
   ],
   git: ["unit/project/folders/plan-folders", "unit/project/git-knowledge"],
+  ss: ["unit/daemon/needed-ports"],
   "dpkg-deb": ["contract/make-package"],
 };
 
@@ -84,5 +85,7 @@ export function missingRequirement(file: string, machine: Machine): string | und
 }
 
 function requirementsOf(file: string): string[] {
-  return Object.entries(requirements).flatMap(([name, files]) => (isListed(file, files) ? name : []));
+  return Object.entries(requirements).flatMap(([name, files]) =>
+    isListed(file, files) ? name : [],
+  );
 }

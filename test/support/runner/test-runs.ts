@@ -41,7 +41,8 @@ export function reportOf(run: TestRun): string {
   const name = files.length > 1 ? `${title} (${files.length} files)` : title;
   const time = `${Math.round(seconds)} s`.padStart(6);
   const line = `${time}  ${name}: ${counts.passed} of ${counts.passed + counts.failed}`;
-  if (hasFailed(run)) return [`FAIL ${line}`, detailsOf(run), ...adviceOnMissingPrograms(detailsOf(run))].join("\n");
+  if (hasFailed(run))
+    return [`FAIL ${line}`, detailsOf(run), ...adviceOnMissingPrograms(detailsOf(run))].join("\n");
   return [`ok   ${line}`, ...(output.match(/^skipped: .*$/gm) ?? [])].join("\n");
 }
 

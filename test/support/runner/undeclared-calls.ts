@@ -3,7 +3,14 @@ import { basename, delimiter, dirname, join } from "node:path";
 /** The runner puts the names of the declared programs into this variable, if the tier limits them. */
 export const declaredVariable = "SKEP_TEST_PROGRAMS";
 
-export const systemFolders = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
+export const systemFolders = [
+  "/usr/local/sbin",
+  "/usr/local/bin",
+  "/usr/sbin",
+  "/usr/bin",
+  "/sbin",
+  "/bin",
+];
 
 const systemPath = new RegExp(`(?<![\\w./}-])(?:${systemFolders.join("|")})/[\\w.+-]+`, "g");
 const advice =
@@ -24,7 +31,9 @@ export function undeclaredIn(
 ): string | undefined {
   const isOwn = file.includes("/")
     ? !systemFolders.includes(dirname(file))
-    : path.split(delimiter).some((folder) => !systemFolders.includes(folder) && exists(join(folder, file)));
+    : path
+        .split(delimiter)
+        .some((folder) => !systemFolders.includes(folder) && exists(join(folder, file)));
   const isShell = ["sh", "bash", "env"].includes(basename(file));
   const inScript = isShell ? (args.join(" ").match(systemPath) ?? []) : [];
   return [...(isOwn ? [] : [file]), ...inScript]
@@ -44,5 +53,7 @@ export function adviceOnMissingPrograms(output: string): string[] {
     /(?:env: |failed to execute )\S*?([\w.+-]+)['’]?: No such file/g,
   ];
   const names = reports.flatMap((report) => [...output.matchAll(report)].map(([, name]) => name));
-  return [...new Set(names)].map((name) => `If ${name} is a program that is hidden from this test: ${advice}.`);
+  return [...new Set(names)].map(
+    (name) => `If ${name} is a program that is hidden from this test: ${advice}.`,
+  );
 }
