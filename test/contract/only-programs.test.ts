@@ -17,7 +17,10 @@ describe("a test that may call only node and sh", () => {
     ["fails with a script that calls it", 'execSync("cat")', /cat: (command )?not found/],
     ["fails with a script that has its path", 'execSync("/bin/cat")', undeclared],
     ["fails if it skips itself", 'try { execFile("cat") } catch { this.skip() }', undeclared],
-    ["passes if the product misses an optional program", 'assert.equal(findGitRoot("."), undefined)'],
+    [
+      "passes if the product misses an optional program",
+      'assert.equal(findGitRoot("."), undefined)',
+    ],
   ];
   for (const [name, code, failure] of rows) {
     it(name, () => {

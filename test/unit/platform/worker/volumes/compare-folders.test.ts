@@ -11,7 +11,10 @@ find live -exec touch -h -d 2020-01-01 {} +; cp -a live saved`;
 const quietly = (path: string) => `touch -d 2020-01-01 ${path}`;
 /** "u::rw,u:5:r,g::r,m::r,o::r" as Linux stores it: a version, and the tag, rights and id of each entry. */
 const readableByUser5 = Buffer.from(
-  "02000000 01000600ffffffff 0200040005000000 04000400ffffffff 10000400ffffffff 20000400ffffffff".replaceAll(" ", ""),
+  "02000000 01000600ffffffff 0200040005000000 04000400ffffffff 10000400ffffffff 20000400ffffffff".replaceAll(
+    " ",
+    "",
+  ),
   "hex",
 );
 
