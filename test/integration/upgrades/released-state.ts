@@ -5,7 +5,7 @@ import { must } from "../../../src/base/assert.ts";
 import { runCommand } from "../../../src/base/command.ts";
 import { addressOf } from "../../../src/base/ip.ts";
 import { shiftedClock } from "../../support/cluster/shifted-clock.ts";
-import { failed, nodesOf, serviceOf, skep } from "../../support/cluster/test-cluster.ts";
+import { failed, keepLogs, nodesOf, serviceOf, skep } from "../../support/cluster/test-cluster.ts";
 import { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { writeFiles } from "../../support/folders.ts";
@@ -81,6 +81,7 @@ export function describeReleasedState(version: string): void {
     });
 
     afterEach(async () => {
+      keepLogs(network?.hosts.map((host) => new TestDaemon(host)) ?? []);
       await network?.destroy();
     });
 
@@ -89,11 +90,7 @@ export function describeReleasedState(version: string): void {
       await untilBothReady(must(manager, "the manager"));
       await checkCluster(must(manager, "the manager"), version);
       await checkNode(must(worker, "the worker"));
-      await until("two tasks of the service run", 60_000, async () => {
-        const running = "{{.CurrentState}} {{.DesiredState}}";
-        const ps = await skep(must(manager, "it"), "service", "ps", "web", "--format", running);
-        return ps.split("\n").filter((line) => /^Running .* Running$/.test(line)).length === 2;
-      });
+      await untilWebRuns(must(manager, "the manager"));
       if (!isFirst) await checkVolume(must(manager, "the manager"), must(worker, "the worker"));
       if (hasSite) await checkSite(must(manager, "the manager"), join(folder, "site-root.pem"));
       if (!hasWiki) return;
@@ -244,6 +241,15 @@ async function untilBothReady(manager: TestDaemon): Promise<void> {
     const nodes = await nodesOf(manager).catch(() => []);
     return nodes.filter(({ Status }) => Status.State === "ready").length === 2;
   });
+}
+
+async function untilWebRuns(manager: TestDaemon): Promise<void> {
+  let tasks = "";
+  await until("two tasks of the service run", 60_000, async () => {
+    const format = "{{.CurrentState}} {{.DesiredState}}: {{.Error}}";
+    tasks = await skep(manager, "service", "ps", "--no-trunc", "web", "--format", format);
+    return tasks.match(/^Running .* Running:/gm)?.length === 2;
+  }).catch((error: Error) => assert.fail(`${error.message}; its tasks:\n${tasks}`));
 }
 
 /** Records of containers and volumes contain the path of the data root, which must therefore be the same as then. */
