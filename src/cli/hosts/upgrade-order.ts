@@ -2,7 +2,7 @@ import { sshIn } from "../../api/syntax/ssh-label.ts";
 
 // The decisions of `node upgrade`. All functions are pure.
 import type { NodeJson } from "../../api/wire/node.ts";
-import { isOlder } from "../../base/version-skew.ts";
+import { isOlder, parseSkepVersion } from "../../base/version-skew.ts";
 import { hostText } from "./host-flags.ts";
 import { nodeVersion } from "./versions.ts";
 
@@ -82,7 +82,7 @@ export function nodeStatusRows(nodes: readonly NodeJson[]): string[][] {
     .map((node) => [
       nodeDisplayName(node),
       node.ManagerStatus?.Leader === true ? "leader" : (node.Spec.Role ?? ""),
-      nodeVersion(node),
+      parseSkepVersion(node.Description.Engine.EngineVersion) ?? "unknown",
       node.Status.State === "ready" && !isNodeHealthy(node)
         ? "unreachable"
         : (node.Status.State ?? ""),

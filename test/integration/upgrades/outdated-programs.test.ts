@@ -20,7 +20,7 @@ import { until } from "../../support/until.ts";
 const outdatedRelease = "0.7.0";
 const waitMs = 90_000;
 const refusalOf = (subject: string) =>
-  new RegExp(`${subject} has Skep .*; upgrade it to ${previousRelease} first`);
+  new RegExp(`${subject} has Skep .*(;|\\n) +upgrade it to ${previousRelease} first`);
 
 function assertRefused({ exitCode, stderr }: CommandResult, subject: string): void {
   assert.match(stderr, refusalOf(subject));

@@ -71,7 +71,6 @@ export type ErrorReason =
   | "unknown-route"
   | "unknown-filter"
   | "unsupported-field"
-  | "no-releases"
   | "no-address"
   | "no-volume"
   | "no-backup"
