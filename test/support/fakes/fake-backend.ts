@@ -3,6 +3,7 @@ import { BoundedQueue } from "../../../src/base/async/bounded-queue.ts";
 import type { Clock } from "../../../src/base/clock.ts";
 import { ClusterError } from "../../../src/base/errors.ts";
 import type { Random } from "../../../src/base/random.ts";
+import { skepVersion } from "../../../src/base/version.ts";
 import { unknownLinkStatus } from "../../../src/client/connection/polled-status.ts";
 import { emptyDiskReport } from "../../../src/model/disk-report.ts";
 import type { ImageData } from "../../../src/model/images/image-config.ts";
@@ -259,7 +260,7 @@ function anImage(): ImageData {
 }
 
 const fakeVersion = {
-  version: "0.1.0",
+  version: skepVersion,
   gitCommit: "abc1234",
   buildTime: "",
   nodeVersion: "v20.20.2",

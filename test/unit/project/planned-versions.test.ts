@@ -211,6 +211,8 @@ table(
           {
             Name: "a",
             Refusal: "",
+            Warnings: [],
+            VolumeNotes: [],
             Tasks: [{ Hostname: "n" }],
             Unplaced: [{ Count, Explanation: "full" }],
           },

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { nodeFaultMessage } from "../../../src/api/syntax/node-fault-message.ts";
 import type { NetworkJson } from "../../../src/api/wire/network.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../../src/api/wire/service.ts";
 import type { TaskJson, TaskStateJson } from "../../../src/api/wire/task.ts";
@@ -685,7 +684,7 @@ describe("waiting for dependencies", () => {
   });
   const nodeFault: TaskJson = {
     ...task("rejected"),
-    Status: { ...task("rejected").Status, Message: nodeFaultMessage },
+    Status: { ...task("rejected").Status, Reason: "node-fault" },
   };
   const table: { name: string; given: Parameters<typeof evaluateCondition>; want: unknown }[] = [
     {

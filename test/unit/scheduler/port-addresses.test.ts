@@ -21,9 +21,8 @@ const specWith = (...ports: PortConfigInput[]) => aServiceSpec({ endpoint: { por
 const taskWith = (hostIp: string, slot = 1) =>
   aTask({ slot, endpoint: { spec: { ports: [port(hostIp)] }, ports: [port(hostIp)] } });
 const node = aNode({
-  description: { hostname: "new", features: ["port-addresses"], addresses: { ips: ["10.0.0.1"] } },
+  description: { hostname: "new", addresses: { ips: ["10.0.0.1"] } },
 });
-const oldNode = aNode({ id: "node2", description: { hostname: "old", features: ["volumes"] } });
 
 describe("bound ports in a cluster", () => {
   const placements = [
@@ -54,8 +53,7 @@ describe("bound ports in a cluster", () => {
     });
   }
 
-  it("an old node gets no such task, and does not see such a port", () => {
-    assert.match(new Pipeline(taskWith("127.0.0.1")).explain([nodeInfoOf(oldNode, [])]), /too old/);
+  it("are sent apart from the ports on all addresses", () => {
     const item = serviceItem(aService({ endpoint: { ports: [port("127.0.0.1", "INGRESS")] } }));
     assert.deepEqual([item.ports.length, item.boundPorts.length], [0, 1]);
   });

@@ -43,7 +43,6 @@ describe("the stored env files of a stack", () => {
       await shop.skep("env ls -p shop"),
       /^DB .* \.env +imported +\.env\.production of /m,
     );
-    assert.ok(shop.view.cluster()?.features.includes("env-files"));
     await isUnchanged();
   });
 

@@ -4,7 +4,6 @@ import type { ContainerSpecInput } from "../../../../src/gen/skep/ContainerSpec.
 import type { NodeInput } from "../../../../src/gen/skep/Node.ts";
 import type { NodeOffersInput } from "../../../../src/gen/skep/NodeOffers.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
-import { featureNames } from "../../../../src/model/features/features.ts";
 import { type Deployment, withheldKeys } from "../../../../src/model/withheld-keys.ts";
 import {
   privilegeSettingsOf,
@@ -17,9 +16,7 @@ import { planPrivileges } from "../../../../src/worker/executor/plan-privileges.
 import { aNode, aServiceSpec, aTask, aTaskSpec } from "../../../support/fakes/builders.ts";
 
 const node = (id: string, offers: NodeOffersInput = {}, more: NodeInput = {}) =>
-  aNode({ id, description: { hostname: id, features: [...featureNames], offers }, ...more });
-const oldNode = (id: string, role: "MANAGER" | "WORKER") =>
-  aNode({ id, role, description: { hostname: id, features: ["volumes"] } });
+  aNode({ id, description: { hostname: id, offers }, ...more });
 const asking = (labels: Record<string, string>): ContainerSpecInput => ({
   image: "x",
   labels: Object.fromEntries(Object.entries(labels).map(([key, one]) => [`io.skep.${key}`, one])),
@@ -38,7 +35,6 @@ describe("the nodes of tasks with privileges", () => {
     node("a", { remapsUsers: true }),
     node("b", { allowsDevices: true, remapsUsers: true, devices: ["/dev/dri", "a.com/gpu=0"] }),
     node("c", { allowsPrivileged: true, apparmorProfiles: ["web"] }),
-    oldNode("d", "WORKER"),
   ];
   const rows: [Record<string, string>, RegExp][] = [
     [{ privileged: "true" }, /^c$/],
@@ -51,7 +47,7 @@ describe("the nodes of tasks with privileges", () => {
       { devices: "/dev/fuse" },
       /--allow-devices on 2 nodes.*the device \/dev\/fuse is missing on 1/,
     ],
-    [{ gpus: "2" }, /too old for .*no CDI file has the GPUs for gpus=2 on 1 node/],
+    [{ gpus: "2" }, /no CDI file has the GPUs for gpus=2 on 1 node/],
   ];
   // All in one pass, which must not share the candidates of different tasks.
   const result = () =>

@@ -95,12 +95,13 @@ describe("the rights to variables", () => {
   });
 
   it("refuse a deploy that has missed a change", async () => {
-    const { Inputs } = await api.allowed<StackValuesJson>("ci", `GET ${path}/values`);
+    const { Inputs, Revision } = await api.allowed<StackValuesJson>("ci", `GET ${path}/values`);
     const { Spec } = await api.allowed<ServiceJson>("ci", "GET /services/shop_web");
     await api.allowed("ci", `POST ${path}`, { Set: { PIN: "8" } });
     const answer = await api.call("ci", "POST /stacks/shop/releases", {
       Services: [{ Spec }],
       Inputs,
+      Revision,
     });
     assert.match(answer.text(), /have changed since this command began/);
   });
