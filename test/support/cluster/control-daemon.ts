@@ -85,7 +85,9 @@ export class ControlDaemon {
   static async start(cluster: ClusterInput = {}): Promise<ControlDaemon> {
     const daemon = new ControlDaemon(new FakeClock());
     daemon.memory.seed("cluster", aCluster(cluster));
-    daemon.memory.seed("node", aNode({ id: "nodeabcdefghijklmnopqrstu" }));
+    // Without the report of its proxy, a first route would wait for the fake clock.
+    const description = { ...aNode().description, proxy: { ports: [80, 443] } };
+    daemon.memory.seed("node", aNode({ id: "nodeabcdefghijklmnopqrstu", description }));
     await daemon.#server.listen({ kind: "unix", path: join(daemon.#folder, "s") });
     return daemon;
   }

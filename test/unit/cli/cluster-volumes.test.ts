@@ -137,7 +137,7 @@ describe("texts about volumes", () => {
 describe("the note of a task about its volume", () => {
   const Err = "volume data is on node node1, which is down: bring the node back";
   const waiting = wireTask(2, "pending", "running", {
-    Status: { State: "pending", Err, PortStatus: {} },
+    Status: { State: "pending", Err, Reason: "volume", PortStatus: {} },
   });
 
   it("stands whole below the table while the task is current", () => {

@@ -4,7 +4,6 @@ import type { DryRunResponseJson } from "../../../../src/api/wire/dry-run.ts";
 import { guardHeader } from "../../../../src/api/wire/guard.ts";
 import type { ServiceJson } from "../../../../src/api/wire/service.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
-import { aNode } from "../../../support/fakes/builders.ts";
 import { GuardedApi } from "./guarded-api.ts";
 
 const site = (stack: string, options = ",allow=10.0.0.0/8") => ({
@@ -20,11 +19,6 @@ describe("the change guard for a deployer", () => {
   let api: GuardedApi;
   beforeEach(async () => {
     daemon = await ControlDaemon.start();
-    // A first route waits for the report of each node's proxy.
-    const { description } = aNode({ description: { proxy: { ports: [80] } } });
-    await daemon.memory.store.update((tx) => {
-      for (const node of [...tx.all("node")]) tx.update("node", { ...node, description });
-    });
     api = new GuardedApi(daemon, "ci: deploy=shop route=shop.test");
     await api.allowed("root", "POST /networks/create", {
       Name: "ingress",
