@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { runCommand } from "../../src/base/command.ts";
 import { TestCluster } from "../support/cluster/test-cluster.ts";
-import { binaries, type TestDaemon } from "../support/cluster/test-daemon.ts";
+import type { TestDaemon } from "../support/cluster/test-daemon.ts";
 import { cachedFolder, idOfCached } from "../support/programs/cache-folder.ts";
 import { baseTag, debianBase, shopFolder, shopParts } from "./debian-base.ts";
 
@@ -64,5 +64,7 @@ function sources(): string[] {
 
 /** Runs a command of skep that may take minutes on a busy machine. */
 export async function slowly(daemon: TestDaemon, ...args: string[]): Promise<void> {
-  await runCommand(binaries.skep, ["-H", `unix://${daemon.socket}`, ...args], { timeoutMs });
+  await runCommand(join(daemon.build, "bin/skep"), ["-H", `unix://${daemon.socket}`, ...args], {
+    timeoutMs,
+  });
 }

@@ -69,6 +69,8 @@ export function caHandlers(deps: CaServerDeps): ServiceHandlers<NodeCaHandlers> 
       };
     },
     async issueNodeCertificate(request, context) {
+      // Also on a follower, because a leader of the previous release would accept the node.
+      if (request.token !== "") checkNotOutdated(request, context);
       await deps.state.ensureLeader();
       return request.token === ""
         ? await renew(deps, request, renewingPeer(deps, limiter, request, context))
@@ -89,9 +91,6 @@ async function join(
     limiter.recordFailure(host);
     throw invalidArgument(needsToken);
   }
-  // A joining node states no version, but only the previous release and later ones have all of these.
-  if (!baselineFeatures.every((name) => request.features?.names.includes(name)))
-    throw failedPrecondition(outdatedText(`the node at ${host}`));
   if (role === "MANAGER") checkNewManager(deps.state.cluster(), request);
   const nodeId = newId(deps.random);
   const { response, certificate } = await issue(deps, request.csr, nodeId, role);
@@ -104,6 +103,16 @@ async function join(
     certificate,
   });
   return response;
+}
+
+// A joining node states no version, but only the previous release and later ones have all features of the baseline.
+function checkNotOutdated({ features }: IssueNodeCertificateRequest, context: CallContext): void {
+  if (baselineFeatures.every((name) => features?.names.includes(name))) return;
+  throw failedPrecondition(outdatedText(`the node at ${hostOf(context)}`));
+}
+
+function hostOf({ remoteAddress }: CallContext): string {
+  return remoteAddress.replace(/:\d+$/, "");
 }
 
 function checkNewManager(
@@ -186,8 +195,8 @@ function renewingPeer(
 }
 
 /** Returns the caller's IP address. Throws RESOURCE_EXHAUSTED after too many failed attempts from that address. */
-function checkRateLimit(limiter: AttemptLimiter, { remoteAddress }: CallContext): string {
-  const host = remoteAddress.replace(/:\d+$/, "");
+function checkRateLimit(limiter: AttemptLimiter, context: CallContext): string {
+  const host = hostOf(context);
   if (!limiter.isBlocked(host)) return host;
   throw new ClusterError("RESOURCE_EXHAUSTED", "too many wrong join tokens; try again in a minute");
 }

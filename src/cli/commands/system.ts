@@ -129,7 +129,8 @@ async function info(session: Session, show: ObjectPrinter | undefined): Promise<
     `Data root: ${info.DockerRootDir}`,
   );
   session.print(lines.map(escapeControl).join("\n"));
-  for (const warning of info.Warnings ?? []) session.warn(escapeControl(warning));
+  for (const warning of info.Warnings ?? [])
+    session.warn(escapeControl(warning.replace(/^WARNING: /, "")));
 }
 
 function eventLine({ Type, Action, Actor, timeNano }: EventJson): string {

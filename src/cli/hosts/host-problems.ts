@@ -87,12 +87,12 @@ export function identityProblem(
 
 /** Why the package cannot be installed. */
 export function packageProblem(
-  { info, daemon }: ObservedHost,
+  { info, daemon, sshHost }: ObservedHost,
   target: TargetBuild,
 ): string | undefined {
   if (daemon !== undefined && isOlder(target.version, daemon.version))
     return `it has Skep ${daemon.version}, which is newer than ${target.version}.\nInstall that version on this machine.`;
-  const skew = daemon && skewProblem("it", daemon.version, target.version);
+  const skew = daemon && skewProblem(`ssh://USER@${sshHost}`, daemon.version, target.version);
   if (skew !== undefined) return skew;
   if (!isKnownSystem(info))
     return `Skep's package is for Debian 12, Ubuntu 24.04 and later, with apt and systemd; this host has ${info.system.name}.\nInstall such a system, or install Skep ${target.version} there by npm and start skepd.`;

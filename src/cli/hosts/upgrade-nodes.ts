@@ -46,12 +46,12 @@ export async function upgradeNodes(
   const installer = new Installer(session, aptTimeoutMs(flags));
   await readDaemon(session.client); // Throws if the daemon is dockerd.
   const nodes = await callWithTimeout(session.client.nodes.list);
-  const skew = swarmSkewProblem(nodes, target.version);
-  if (skew !== undefined) throw new Error(`${skew}\nNo node was changed.`);
   const needsUpgrade = (node: NodeJson) =>
     flags.reinstall === true || nodeVersion(node) !== target.version;
   const context = parseAddress(session.client.host);
   const login = context.kind === "ssh" ? context : {};
+  const skew = swarmSkewProblem(nodes, target.version, (node) => sshAddressOf(node, login));
+  if (skew !== undefined) throw new Error(`${skew}\nNo node was changed.`);
   const outdatedHosts = () =>
     parseHosts(nodes.filter(needsUpgrade).map((node) => sshAddressOf(node, login)));
 

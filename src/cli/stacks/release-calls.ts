@@ -8,6 +8,7 @@ import {
 } from "../../api/wire/release.ts";
 import { clientName } from "../../client/connection/client-name.ts";
 import { hasRegistryLogins } from "../../client/connection/registry-auth.ts";
+import { needsSkepd } from "../../client/connection/response-error.ts";
 import { ignoreUnknownRoute } from "../../client/routes/api-error.ts";
 import type { RequestExtras } from "../../client/routes/caller.ts";
 import { imageOf } from "../../project/plan/resolve-images.ts";
@@ -17,7 +18,13 @@ import { delegateRegistryLogins, imagesOf } from "./delegate-logins.ts";
 
 /** The releases of a stack without their specs, newest first. */
 export async function listReleases(session: Session, stack: string): Promise<ReleaseJson[]> {
-  return await session.client.releases.list(stack);
+  try {
+    return await session.client.releases.list(stack);
+  } catch (error) {
+    if (error instanceof Error && error.message === needsSkepd)
+      error.message += '; or deploy there with "skep stack deploy"';
+    throw error;
+  }
 }
 
 export function getRelease(

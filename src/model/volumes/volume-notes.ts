@@ -1,4 +1,6 @@
 import { volumeNotePrefix } from "../../api/syntax/volume-note.ts";
+import { previousVersion } from "../../base/version.ts";
+import { outdatedVersionOf } from "../../base/version-skew.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { type CopyOnNode, hostnameOf } from "./copies.ts";
@@ -74,10 +76,12 @@ export function unreachableText(view: VolumeView, volume: Volume): string {
 
 /** What a user can do about such a volume. */
 export function unreachableAdvice(view: VolumeView, volume: Volume): string {
+  const node = view.get("node", volume.home?.nodeId ?? "");
+  if (outdatedVersionOf(node?.description?.engine?.engineVersion) !== undefined)
+    return `upgrade Skep there to ${previousVersion} first. Only if the data is gone, ${otherCopyAdvice(volume)}`;
   // Discourage switching to another copy, which would lack the data that the task is still writing.
   if (isHostAnswering(view, volume))
     return `start skepd there, or repair its link to the managers. Only if the data is gone, ${otherCopyAdvice(volume)}`;
-  const node = view.get("node", volume.home?.nodeId ?? "");
   return `${node ? "bring the node back" : "let that host join again"}, ${otherCopyAdvice(volume)}`;
 }
 

@@ -114,7 +114,7 @@ describe("the variables that 0.5.0 has stored", function () {
   after(async () => await cluster?.destroy());
 
   it("give the same specs after the upgrade, and after another import", async () => {
-    assert.match(await shop.skep("env import .env --dry-run"), /as its file/);
+    assert.match((await shop.run("env import .env --dry-run")).stdout, /as its file/);
     assert.match(await shop.skep("deploy"), /No changes/);
     assert.match(await shop.skep("env import .env"), /No service changes/);
     assert.match(await shop.skep("deploy"), /No changes/);

@@ -136,7 +136,7 @@ describe("a swarm that is older than the previous release", function () {
     const { stdout, stderr } = await at(1).skep("status");
     assert.match(stdout + stderr, refusalOf("node h2 is down: it"));
     await untilStates(at(1), "h2 down unreachable");
-    assert.equal((await runPreinst(at(1))).exitCode, 0);
+    assertRefused(await runPreinst(at(1)), "node h2");
   });
 
   it("has hosts that cannot join today's swarm", async () => {
@@ -149,9 +149,25 @@ describe("a swarm that is older than the previous release", function () {
     await at(2).restartAs(previous);
     await untilStates(at(1), "h2 ready reachable");
     await cluster.converged("web", 4);
+    assert.equal((await runPreinst(at(2))).exitCode, 0);
     const released = await import(join(previous, "dist/src/model/features/features.js"));
     assert.deepEqual(new Set(baselineFeatures), new Set(released.featureNames));
     assert.deepEqual(pidsOf(await cluster.containersOf("web")), pids);
+  });
+
+  it("has workers that a follower names and keeps from promotion, under a leader of the previous release", async () => {
+    await at(1).restartAs(previous);
+    await untilStates(at(2), "h1 ready reachable");
+    await at(3).restartAs(projectRoot);
+    await untilStates(at(3), "h3 ready reachable");
+    assertRefused(await joinOf(at(5), at(3)), `the node at ${at(5).host.ip}`);
+    await at(4).restartAs(outdated);
+    await until("the problem", waitMs, async () =>
+      refusalOf("node h4").test((await at(3).skep("status")).stdout),
+    );
+    assertRefused(await at(3).skep("node", "promote", "h4"), "node h4");
+    for (const daemon of [at(4), at(1)]) await daemon.restartAs(projectRoot);
+    await untilStates(at(1), "h1 ready reachable", "h4 ready worker");
   });
 
   it("has clients whose deploys are refused, unlike those of the previous release", async () => {

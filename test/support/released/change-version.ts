@@ -1,3 +1,4 @@
+import type { NodeJson } from "../../../src/api/wire/node.ts";
 import { getJson, nodesOf, type TestCluster } from "../cluster/test-cluster.ts";
 import { projectRoot, type TestDaemon } from "../cluster/test-daemon.ts";
 import { until } from "../until.ts";
@@ -25,9 +26,10 @@ export async function changeVersion(
 /** Waits until the node has reported the version that it runs, and no node is missing. */
 async function untilBack(cluster: TestCluster, daemon: TestDaemon): Promise<void> {
   const { ServerVersion } = await getJson<{ ServerVersion: string }>(daemon, "/info");
-  const asked = cluster.managers.find((other) => other !== daemon) ?? daemon;
+  // Some clusters are made of spare hosts, so any daemon may be a manager.
+  const asked = [...cluster.daemons.filter((other) => other !== daemon), daemon];
   const isBack = async () => {
-    const nodes = await nodesOf(asked).catch(() => []);
+    const nodes = await firstNodeList(asked);
     const own = nodes.find(({ Status }) => Status.Addr === daemon.host.ip);
     return (
       own?.Description?.Engine?.EngineVersion === ServerVersion &&
@@ -36,4 +38,12 @@ async function untilBack(cluster: TestCluster, daemon: TestDaemon): Promise<void
     );
   };
   await until(`${daemon.host.name} with ${ServerVersion}`, 120_000, isBack, 250);
+}
+
+async function firstNodeList(daemons: readonly TestDaemon[]): Promise<NodeJson[]> {
+  for (const daemon of daemons) {
+    const nodes = await nodesOf(daemon).catch(() => undefined);
+    if (nodes !== undefined) return nodes;
+  }
+  return [];
 }

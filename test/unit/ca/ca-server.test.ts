@@ -11,6 +11,7 @@ import { joinCluster, renewCertificate } from "../../../src/ca/node/ca-client.ts
 import { createKeyAndCsr } from "../../../src/ca/x509/csr.ts";
 import type { Cluster } from "../../../src/gen/skep/Cluster.ts";
 import type { Node } from "../../../src/gen/skep/Node.ts";
+import { featureNames } from "../../../src/model/features/features.ts";
 import { ChannelPool } from "../../../src/rpc/channel-pool.ts";
 import type { TlsIdentity } from "../../../src/rpc/credentials.ts";
 import { RpcServer } from "../../../src/rpc/server/rpc-server.ts";
@@ -279,6 +280,7 @@ describe("the CA server and client", () => {
     const request = {
       csr: Buffer.from("x"),
       token: wrong,
+      features: { names: [...featureNames] },
       availability: "ACTIVE" as const,
       expired: null,
       managerObstacle: "",

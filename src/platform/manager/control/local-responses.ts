@@ -9,6 +9,7 @@ import { withProblemTimes } from "../health/problems/problem-times.ts";
 import type { FrameTables } from "../monitoring/history/time-series/pieces.ts";
 import { queryTimeSeries } from "../monitoring/history/time-series/query-time-series.ts";
 import { listHidden } from "../stacks/variables/hidden.ts";
+import { withOutdatedNodeChecks } from "./outdated-nodes.ts";
 
 interface LocalResponseDeps {
   readonly store: Pick<Store, "view">;
@@ -22,12 +23,14 @@ interface LocalResponseDeps {
 
 /** Lets this manager answer the calls that must work without a leader. */
 export function withLocalResponses(api: ControlApi, deps: LocalResponseDeps): ControlApi {
+  const checked = withOutdatedNodeChecks(api, deps);
   return {
     ...api,
+    updateNode: checked.updateNode,
     // "Curves" is the API's name for time series.
     getCurves: (request) =>
       deps.timeSeries ? queryTimeSeries(deps.timeSeries, request) : api.getCurves(request),
-    listProblems: (request) => api.listProblems(request).catch(localProblemsFallback(deps)),
+    listProblems: (request) => checked.listProblems(request).catch(localProblemsFallback(deps)),
     // Read-only users can inspect this node's containers even if the leader is missing, so the list of
     // values to redact must be available then too.
     listHiddenValues: async (request) => {

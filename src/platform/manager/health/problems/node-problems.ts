@@ -143,7 +143,7 @@ function describeTaskReachability(view: StoreView, { id }: Node): string {
 }
 
 /** The refusal of a node whose last recorded version is older than the previous release. */
-function outdatedNodeText({ description }: Node, subject: string): string | undefined {
+export function outdatedNodeText({ description }: Node, subject: string): string | undefined {
   const version = outdatedVersionOf(description?.engine?.engineVersion);
   return version === undefined ? undefined : outdatedText(subject, version);
 }

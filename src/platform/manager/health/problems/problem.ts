@@ -25,6 +25,7 @@ export const problemKinds = [
   "elections",
   "node-pressure",
   "node-clock",
+  "node-version",
   "swarm-clock",
   "control-path",
   "memory-kills",
