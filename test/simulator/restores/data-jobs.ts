@@ -61,7 +61,12 @@ export class DataJobs {
     });
     const lateMs = world.mistake === "backup dated late" ? 300_000 : 0;
     const capturedAfterMs = Math.floor(clock.monotonic() - receivedMs) + lateMs;
-    const facts = { at: toTimestamp(clock.now()), pauseMs: 0, warning: "", capturedAfterMs };
+    const facts = {
+      at: toTimestamp(clock.now() + lateMs),
+      pauseMs: 0,
+      warning: "",
+      capturedAfterMs,
+    };
     const isUploaded = await this.#useRepository();
     if (this.backups.get(key) !== reports) return;
     const hasFailed = !isUploaded || instants.length < ids.length;
