@@ -7,7 +7,7 @@ import type { Random } from "../../../src/base/random.ts";
 import type { Snapshot } from "../../../src/base/restic/output.ts";
 import { ApiClient, type CallOptions } from "../../../src/client/connection/client.ts";
 import { apiError } from "../../../src/client/connection/response-error.ts";
-import { type Query, withQuery } from "../../../src/client/routes/caller.ts";
+import { type Query, type RequestExtras, withQuery } from "../../../src/client/routes/caller.ts";
 import { createControlApi } from "../../../src/manager/control/control-api.ts";
 import { Leadership } from "../../../src/manager/leadership.ts";
 import { backupsAmong } from "../../../src/model/backups/backup-series.ts";
@@ -122,25 +122,40 @@ export class SimLeader extends ApiClient {
     return this.#call("POST", path, options);
   }
 
-  override delete<T>(path: string, query: Query = {}): Promise<T> {
-    return this.#call("DELETE", path, { query });
+  override delete<T>(path: string, query: Query = {}, extras: RequestExtras = {}): Promise<T> {
+    return this.#call("DELETE", path, { ...extras, query });
   }
 
-  override async stream(method: string, path: string): Promise<IncomingMessage> {
-    return messageOf(await inject(this.#app, { method, path }));
+  override async stream(
+    method: string,
+    path: string,
+    options: CallOptions = {},
+  ): Promise<IncomingMessage> {
+    return messageOf(await this.#inject(method, path, options));
   }
 
-  async #call<T>(method: string, path: string, { query, body }: CallOptions): Promise<T> {
+  async #call<T>(method: string, path: string, options: CallOptions): Promise<T> {
+    const answer = await this.#inject(method, path, options);
+    return (answer.body.length > 0 ? answer.json() : undefined) as T;
+  }
+
+  async #inject(method: string, route: string, options: CallOptions): Promise<InjectResponse> {
+    const [path, headers] = [withQuery(route, options.query), lowerCased(options.headers)];
     this.openCalls += 1;
-    const answer = await inject(this.#app, { method, path: withQuery(path, query), body });
+    const answer = await inject(this.#app, { method, path, body: options.body, headers });
     this.openCalls -= 1;
-    if (answer.status < 400) return (answer.body.length > 0 ? answer.json() : undefined) as T;
+    if (answer.status < 400) return answer;
     throw apiError(messageOf(answer), answer.body);
   }
 }
 
 function messageOf({ status, headers, body }: InjectResponse): IncomingMessage {
-  const lowered = Object.entries(headers).map(([key, value]) => [key.toLowerCase(), value]);
-  const head = { statusCode: status, headers: Object.fromEntries(lowered) };
+  const head = { statusCode: status, headers: lowerCased(headers) };
   return Object.assign(Readable.from([body]), head) as IncomingMessage;
+}
+
+function lowerCased(headers: Readonly<Record<string, string>> = {}): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(headers).map(([key, text]) => [key.toLowerCase(), text]),
+  );
 }
