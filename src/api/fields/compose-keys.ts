@@ -55,8 +55,9 @@ export const composeKeys = table({
     { ...common, ...each("file environment content template_driver", applied()) },
     "map",
   ),
+  "x-skep-accept": applied("the findings of the change guard that the next deploy accepts"),
   "x-skep-backup": applied("backups for all volumes of the file"),
   "x-skep-mounts": applied("how `skep deploy` handles relative mounts such as `./data`"),
-  "x-skep-on-undo": applied("what a command does if the change guard detects a harmful change"),
+  "x-skep-on-undo": applied("what a command does about findings of the change guard"),
   models: refused("run the model's server as a service"),
 });

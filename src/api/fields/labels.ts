@@ -6,6 +6,7 @@ type LabelRow = readonly [name: string, places: readonly LabelPlace[], meaning: 
 
 /** Every label that begins with "skep.", and where it has an effect. */
 export const labelRows: readonly LabelRow[] = [
+  ["skep.accept", ["service"], "the findings of the change guard that this write accepts"],
   ["skep.access-log", ["service"], "logs the requests of its routes"],
   ["skep.adopted", ["volume"], "set by Skep: the Compose containers that wrote the adopted volume"],
   [

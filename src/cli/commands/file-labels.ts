@@ -30,7 +30,7 @@ export async function updateLabels(
     session,
     flags,
     (extras) => client[`${noun}s`].update(ID, spec, { ...extras, version: Version.Index }),
-    // A label that turns the certificate off is an explicit request, so the guard prompts instead of refusing.
+    // A label that turns the certificate off is the command's purpose.
     { requested: certificateIn(spec.Labels) === "false" ? ["certificate"] : [] },
   );
   session.print(name);

@@ -13,6 +13,7 @@ import { BuildFiles } from "../checkout/build-files.ts";
 import { beginCheckoutDeploy } from "../checkout/open-checkout.ts";
 import { sourceFindings } from "../checkout/source-findings.ts";
 import type { ChangeGuardFlags } from "../guard/choose-action.ts";
+import { clientFindings } from "../guard/client-findings.ts";
 import { reviewFindings } from "../guard/review-findings.ts";
 import { makePlan } from "../plan/make-plan.ts";
 import { convertProjectMounts } from "../plan/place-folders.ts";
@@ -187,12 +188,12 @@ async function planTool(
     );
   await reviewFindings(
     session,
-    findings.map(({ kind, text }) => ({
-      Kind: kind,
-      Stack: stack,
-      Text: `this command ${text}`,
-      Advice: "",
-    })),
+    clientFindings(
+      stack,
+      findings.map((finding) => ({ ...finding, text: `this command ${finding.text}` })),
+      [],
+      session.now(),
+    ),
     flags,
   );
   // Use the full model: how a folder is mounted depends on all services that use it, and another service may build the

@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import type { GuardFindingJson } from "../../api/wire/guard.ts";
 import type {
   ReleaseCreatedJson,
   ReleaseOptionsJson,
@@ -13,13 +14,10 @@ import type { OnUndo } from "../../project/schema/decode-objects.ts";
 import { invalid, parseDuration } from "../../project/values/values.ts";
 import type { UndoGuard } from "../checkout/undo-guard.ts";
 import { Interrupted } from "../exit-code.ts";
-import {
-  type ChangeGuardFlags,
-  chooseAction,
-  withChangeGuardFlags,
-} from "../guard/choose-action.ts";
+import { type ChangeGuardFlags, withChangeGuardFlags } from "../guard/choose-action.ts";
+import { clientFindings } from "../guard/client-findings.ts";
 import { fetchOnUndoSetting } from "../guard/deployed-setting.ts";
-import { guardedWrite, reviewed, unreviewed } from "../guard/guarded-writes.ts";
+import { guardedWrite, onlyAccepting } from "../guard/guarded-writes.ts";
 import { reviewFindings } from "../guard/review-findings.ts";
 import { mayAsk } from "../input/confirm.ts";
 import { jsonOption } from "../output/json-option.ts";
@@ -123,28 +121,19 @@ export async function submitRelease(
   const send = (isDryRun: boolean, { headers }: RequestExtras) =>
     createRelease(session, stack, body, { isDryRun, to, headers });
   const setting = guard && (await resolveOnUndo(session, stack, request, guard));
-  const options = { setting, noun: to === undefined ? "deploy" : "rollback" } as const;
-  const undoneBy = ({ Unchanged, Release }: ReleaseCreatedJson) =>
-    Unchanged ? [] : (guard?.undoneBy(Release) ?? []);
-  const canAsk = mayAsk(flags);
-  const mayRefuse =
-    guard?.hasCandidates && chooseAction({ flag: flags.onUndo, setting, canAsk }) === "refuse";
-  // Nobody can be asked, and no local finding can refuse the release. The leader's own findings need no dry run.
-  if (!dryRun && !canAsk && !mayRefuse) {
-    const created = await guardedWrite(session, flags, (extras) => send(false, extras), options);
-    for (const { text } of undoneBy(created)) session.warn(text);
-    return created;
-  }
-  // `unreviewed` and `reviewed` are request options that tell the leader whether the user has seen its findings.
-  const planned = await send(true, unreviewed);
-  const { Unchanged, Findings = [], DataChanges: dataChanges = [] } = planned;
-  const undone = undoneBy(planned).map(({ text, isOptIn = false }) => ({
-    Kind: "undo",
-    Stack: stack,
-    Text: text,
-    Advice: "",
-    isOptIn,
-  }));
+  const options = {
+    setting,
+    noun: to === undefined ? "deploy" : "rollback",
+    readsFiles: guard !== undefined,
+  } as const;
+  const write = (reviewed: readonly GuardFindingJson[] = []) =>
+    guardedWrite(session, flags, (extras) => send(false, extras), options, reviewed);
+  // The leader's own findings need no dry run.
+  if (!dryRun && !mayAsk(flags) && !guard?.hasCandidates) return await write();
+  const planned = await send(true, onlyAccepting({}));
+  const { Unchanged, Release, Findings = [], DataChanges: dataChanges = [] } = planned;
+  const ownFindings = Unchanged ? [] : (guard?.undoneBy(Release) ?? []);
+  const undone = clientFindings(stack, ownFindings, Release.Services, session.now());
   if (!dryRun) for (const text of dataChanges) session.warn(text);
   const needsConfirmation = dataChanges.length > 0 || (mountsMissingVolume && !Unchanged);
   await reviewFindings(session, [...undone, ...Findings], flags, {
@@ -152,7 +141,7 @@ export async function submitRelease(
     needsConfirmation,
   });
   if (dryRun) return planned;
-  const created = await send(false, Findings.length > 0 ? reviewed : {});
+  const created = await write(Findings);
   return { ...created, Warnings: created.Warnings.filter((text) => !dataChanges.includes(text)) };
 }
 

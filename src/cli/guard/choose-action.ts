@@ -1,52 +1,52 @@
 import type { Command } from "commander";
+import { parseAnswers } from "../../api/syntax/findings.ts";
 import { type OnUndo, onUndoChoices } from "../../project/schema/decode-objects.ts";
 import { parseChoice } from "../../project/values/values.ts";
 
 export interface ChangeGuardFlags {
+  readonly accept?: readonly string[];
   readonly onUndo?: OnUndo;
   readonly yes?: boolean;
   readonly dryRun?: boolean;
 }
 
-/** Adds `--on-undo` and `--yes`. */
+/** Adds `--accept`, `--on-undo` and `--yes`. */
 export function withChangeGuardFlags(command: Command): Command {
   return command
     .option(
+      "--accept <name>",
+      "accept the change guard's finding of this name, such as login:shop.example.com",
+      (text, previous: string[] = []) => parseAnswers("--accept", [...previous, text].join(",")),
+    )
+    .option(
       "--on-undo <action>",
-      "what to do about a harmful change: ask, warn, refuse or refuse-all (default: x-skep-on-undo, or else ask, which only warns in a script)",
+      "what to do about findings: ask, warn or refuse (default: x-skep-on-undo, or else ask, which refuses harmful ones in a script)",
       (text) => parseChoice("--on-undo", text, onUndoChoices),
     )
-    .option("-y, --yes", "do not ask for confirmation");
+    .option("-y, --yes", "accept all findings, and do not ask for confirmation");
 }
 
 export interface GuardActionInputs {
-  /** The value of `--on-undo`. */
-  readonly flag?: OnUndo | undefined;
+  readonly flags: Pick<ChangeGuardFlags, "onUndo" | "yes">;
   /** The project's `x-skep-on-undo`. */
   readonly setting?: OnUndo | undefined;
   readonly canAsk: boolean;
-  /** Whether the loss is the command's very purpose, as with `stop`. */
-  readonly isRequested?: boolean;
-  /** Whether all findings are of kinds that only `refuse-all` refuses. */
-  readonly isOptIn?: boolean;
+  /** "purpose" is what the command exists for, as with `stop`. */
+  readonly effect: "harm" | "notice" | "purpose";
 }
 
 export type GuardAction = Exclude<OnUndo, "refuse-all">;
 
-/**
- * Chooses how to react when the change guard finds that a command would break or undo something. A project's `refuse`
- * is meant to catch accidents, so it becomes `ask` for a requested loss.
- */
+/** Chooses what to do about a finding that no answer names. */
 export function chooseAction({
-  flag,
+  flags,
   setting = "ask",
   canAsk,
-  isRequested,
-  isOptIn,
+  effect,
 }: GuardActionInputs): GuardAction {
-  const choice = flag ?? setting;
-  if (choice === "warn") return "warn";
-  const refuses = choice === "refuse-all" || (choice === "refuse" && !isOptIn);
-  if (refuses && (flag !== undefined || !isRequested)) return "refuse";
-  return canAsk ? "ask" : "warn";
+  const choice = flags.onUndo ?? (effect === "purpose" ? "warn" : setting);
+  if (choice === "refuse" || choice === "refuse-all") return "refuse";
+  if (choice === "warn" || flags.yes || effect === "purpose") return "warn";
+  if (canAsk) return "ask";
+  return effect === "harm" ? "refuse" : "warn";
 }

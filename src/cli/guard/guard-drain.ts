@@ -1,3 +1,4 @@
+import { findingName } from "../../api/syntax/findings.ts";
 import type { GuardFindingJson } from "../../api/wire/guard.ts";
 import type { RouteJson } from "../../api/wire/route.ts";
 import type { LossJson } from "../../api/wire/swarm-check.ts";
@@ -22,7 +23,7 @@ export async function guardDrain(
   if (!list?.Routes.length) return;
   const forecast = await swarm.check({ node: nodeId, brief: true }).catch(() => undefined);
   const findings = forecast?.Nodes.flatMap(({ Loss }) => drainFindings(list.Routes, Loss, flags));
-  await reviewFindings(session, findings ?? [], flags, { requested: ["last-task"] });
+  await reviewFindings(session, findings ?? [], flags);
 }
 
 /** Finds routed services whose tasks all run on this node and cannot be rescheduled. */
@@ -48,6 +49,7 @@ export function drainFindings(
     if (Resumes || !staysDown || sites[0] === undefined) return [];
     const names = fewNames(sites.map(({ Host, Path }) => Host + Path));
     const Text = `no other node takes the last task of service ${Service}, so visitors of ${names} get 503`;
-    return { Kind: "last-task", Stack: sites[0].Stack, Text, Advice: Remedy };
+    const Name = findingName("last-task", Service);
+    return { Kind: "last-task", Name, Stack: sites[0].Stack, Text, Advice: Remedy };
   });
 }

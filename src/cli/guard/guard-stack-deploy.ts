@@ -1,12 +1,11 @@
 import { certificateLabel } from "../../api/syntax/routes/certificate-label.ts";
-import { routesLabel } from "../../api/syntax/service-labels.ts";
 import type { RequestExtras } from "../../client/routes/caller.ts";
 import { changesService, type StackPlan, specToSend } from "../../project/plan/plan-stack.ts";
 import type { OnUndo } from "../../project/schema/decode-objects.ts";
 import type { Session } from "../session.ts";
 import type { ChangeGuardFlags } from "./choose-action.ts";
-import { preflight, reviewed } from "./guarded-writes.ts";
-import { reviewFindings } from "./review-findings.ts";
+import { afterReview, preflight, withoutReview } from "./guarded-writes.ts";
+import { nameOf, reviewFindings } from "./review-findings.ts";
 
 /**
  * Runs the change guard on a whole `stack deploy`. Checking each write would falsely flag a route that moves between
@@ -21,21 +20,20 @@ export async function guardStackDeploy(
   const changed = plan.services.filter(changesService);
   const removed = flags.prune ? plan.orphans : [];
   const secrets = plan.secrets.filter(({ action }) => action !== "keep");
-  const affectedServices = [...changed.flatMap(({ present }) => present ?? []), ...removed];
-  const touchesRoutes = affectedServices.some(({ Spec }) => routesLabel in Spec.Labels);
   // A label change may remove the certificate label.
   const touchesCertificates = secrets.some(
     ({ action, request }) => action === "labels" || certificateLabel in request.Labels,
   );
   const result =
-    (touchesRoutes || touchesCertificates) &&
+    (changed.length + removed.length > 0 || touchesCertificates) &&
     (await preflight(session, {
       Services: changed.map(specToSend),
       RemovedServices: removed.map(({ ID }) => ID),
       Secrets: secrets.map(({ request }) => request),
     }));
-  if (!result) return { plan, extras: { onWarning: session.warn } };
-  await reviewFindings(session, result.Findings ?? [], flags, { noun: "deploy", setting });
+  if (!result) return { plan, extras: withoutReview(session, flags) };
+  const findings = result.Findings ?? [];
+  await reviewFindings(session, findings, flags, { noun: "deploy", setting, readsFiles: true });
   // "check" means that only the cluster can compare the secret's data. The dry run has done so, so an unchanged
   // certificate needs no request of its own.
   const steps = plan.secrets.map((step) =>
@@ -47,8 +45,11 @@ export async function guardStackDeploy(
   );
   // A refused service would abort the deploy halfway, in a state that the dry run has not checked.
   const isComplete = result.Services.every(({ Refusal }) => Refusal === "");
+  const accept = [...(flags.accept ?? []), ...findings.map(nameOf)];
   return {
     plan: { ...plan, secrets: steps },
-    extras: isComplete ? reviewed : { onWarning: session.warn },
+    extras: isComplete
+      ? afterReview(flags, findings)
+      : withoutReview(session, { ...flags, accept }),
   };
 }

@@ -1,6 +1,8 @@
-import type { GuardFindingKind } from "../../api/syntax/reasons/kinds.ts";
+import { accepts, type GuardFindingKind, isHarmful } from "../../api/syntax/findings.ts";
 import type { GuardFindingJson } from "../../api/wire/guard.ts";
 import { groupBy } from "../../base/lists.ts";
+import { shellWord } from "../../base/shell-word.ts";
+import { acceptKey } from "../../project/schema/answers.ts";
 import type { OnUndo } from "../../project/schema/decode-objects.ts";
 import { confirm, mayAsk } from "../input/confirm.ts";
 import type { Session } from "../session.ts";
@@ -13,56 +15,80 @@ const wordings = {
   rollback: { question: "Roll back anyway?", outcome: "nothing was rolled back" },
 };
 
-/** `isOptIn` marks a finding of the client that only `refuse-all` refuses. */
-export type ReviewedFinding = GuardFindingJson & { readonly isOptIn?: boolean };
-
 export interface ReviewOptions {
   readonly noun?: keyof typeof wordings;
   /** The `x-skep-on-undo` of the compose files. Defaults to the setting in each affected stack's current release. */
   readonly setting?: OnUndo | undefined;
-  /** Finding kinds that are the command's very purpose. These prompt instead of being refused. */
+  /** Whether the command reads compose files, in which the user can answer. */
+  readonly readsFiles?: boolean;
+  /** The kinds of finding that are the command's very purpose. */
   readonly requested?: readonly GuardFindingKind[];
-  /** Finding kinds to drop, because they would only repeat the command line. */
+  /** The kinds of finding that would only repeat the command line, and are not even shown. */
   readonly ignored?: readonly GuardFindingKind[];
   /** Prompt even without findings, because the caller has printed a warning of its own. */
   readonly needsConfirmation?: boolean;
 }
 
-/**
- * Shows the change guard's findings (harmful effects) before a change. Throws if the project's setting or the user
- * refuses it. A dry run only warns.
- */
+/** Shows the change guard's findings before a change. Throws unless all of them are accepted. A dry run only warns. */
 export async function reviewFindings(
   session: Session,
-  all: readonly ReviewedFinding[],
+  all: readonly GuardFindingJson[],
   flags: ChangeGuardFlags,
-  { noun = "change", setting, requested = [], ignored = [], needsConfirmation }: ReviewOptions = {},
+  options: ReviewOptions = {},
 ): Promise<void> {
+  const { noun = "change", ignored = [], needsConfirmation } = options;
   const findings = all.filter((finding) => !isAmong(ignored, finding));
-  const actions = new Set<GuardAction>();
-  for (const [stack, stackFindings] of groupBy(findings, ({ Stack }) => Stack))
-    actions.add(
-      chooseAction({
-        flag: flags.onUndo,
-        setting: setting ?? (await fetchOnUndoSetting(session, stack)),
-        canAsk: mayAsk(flags),
-        isRequested: stackFindings.every((finding) => isAmong(requested, finding)),
-        isOptIn: stackFindings.every(({ isOptIn }) => isOptIn),
-      }),
-    );
+  const open = findings.filter(
+    (finding) => !finding.Answered && !flags.accept?.some((name) => accepts(name, nameOf(finding))),
+  );
+  const actions = await chooseActions(session, open, flags, options);
+  const refused = open.filter((finding) => actions.get(finding) === "refuse");
   const { question, outcome } = wordings[noun];
-  const messages = findings.map(findingMessage);
-  if (actions.has("refuse")) {
-    if (!flags.dryRun)
-      throw new Error([...messages, `${outcome}; if you mean it, add --on-undo warn`].join("\n"));
-    messages.push(`the ${noun} would be refused for that, unless you add --on-undo warn`);
+  const messages = findings.map((finding) =>
+    actions.has(finding) ? findingMessage(finding) : finding.Text,
+  );
+  if (refused.length > 0) {
+    const advice = answerAdvice(refused, options.readsFiles ?? false);
+    if (!flags.dryRun) throw new Error([...messages, `${outcome}; ${advice}`].join("\n"));
+    messages.push(`the ${noun} would be refused for that; ${advice}`);
   }
   for (const message of messages) session.warn(message);
-  if (!flags.dryRun && (needsConfirmation || actions.has("ask"))) await confirm(question, flags);
+  if (!flags.dryRun && (needsConfirmation || [...actions.values()].includes("ask")))
+    await confirm(question, flags);
 }
 
 export function findingMessage({ Text, Advice }: GuardFindingJson): string {
   return Advice === "" ? Text : `${Text}; ${Advice}`;
+}
+
+/** The name by which an answer accepts the finding. */
+export function nameOf({ Name, Kind }: GuardFindingJson): string {
+  return Name || `${Kind}:*`;
+}
+
+async function chooseActions(
+  session: Session,
+  findings: readonly GuardFindingJson[],
+  flags: ChangeGuardFlags,
+  { setting: ofFiles, requested = [] }: ReviewOptions,
+): Promise<Map<GuardFindingJson, GuardAction>> {
+  const actions = new Map<GuardFindingJson, GuardAction>();
+  for (const [stack, ofStack] of groupBy(findings, ({ Stack }) => Stack)) {
+    const setting = ofFiles ?? (await fetchOnUndoSetting(session, stack));
+    for (const finding of ofStack) {
+      const severity = isHarmful(finding.Kind) ? "harm" : "notice";
+      const effect = isAmong(requested, finding) ? "purpose" : severity;
+      actions.set(finding, chooseAction({ flags, setting, canAsk: mayAsk(flags), effect }));
+    }
+  }
+  return actions;
+}
+
+function answerAdvice(refused: readonly GuardFindingJson[], readsFiles: boolean): string {
+  const names = [...new Set(refused.map(nameOf))];
+  const flag = `if you mean it, add \`${names.map((name) => `--accept ${shellWord(name)}`).join(" ")}\``;
+  if (!readsFiles) return flag;
+  return `${flag}; or add this line to the compose file: \`${acceptKey}: ${JSON.stringify(names)}\``;
 }
 
 function isAmong(kinds: readonly string[], { Kind }: GuardFindingJson): boolean {

@@ -15,7 +15,7 @@ import {
   type StackPlan,
   specToSend,
 } from "../../project/plan/plan-stack.ts";
-import { reviewed } from "../guard/guarded-writes.ts";
+import { afterReview } from "../guard/guarded-writes.ts";
 import { formatUserError, type Session } from "../session.ts";
 import { delegateRegistryLogins } from "../stacks/delegate-logins.ts";
 import { requirePortAddresses, withExplicitHostIps } from "./bound-ports.ts";
@@ -155,7 +155,9 @@ async function putService(
   const headers = options.withRegistryAuth ? await registryAuthHeaders(image) : {};
   if (current === undefined) {
     session.print(`Creating service ${name}`);
-    const created = await session.client.services.create(spec, { headers });
+    const created = await session.client.services.create(spec, {
+      headers: { ...headers, ...options.extras?.headers },
+    });
     for (const warning of created.Warnings ?? []) session.warn(warning);
     return created.ID;
   }
@@ -209,7 +211,7 @@ async function stopHandoverSources(
     await session.client.services.update(
       ID,
       { ...Spec, Mode: { Replicated: { Replicas: 0 } } },
-      { ...reviewed, version: Version.Index, registryAuthFrom: "spec" },
+      { ...afterReview({}, []), version: Version.Index, registryAuthFrom: "spec" },
     );
     stopped.set(source.name, await session.client.services.inspect(ID));
   }

@@ -102,6 +102,7 @@ function checkRollback(flags: ServiceFlags): void {
     "quiet",
     "yes",
     "onUndo",
+    "accept",
     "projectName",
     "file",
     "envFile",

@@ -55,7 +55,7 @@ export interface Admission {
   changeContent?(tx: Transaction, update: FileUpdate, change: ContentChange): ChangedFile;
 
   /** Captures the state before a risky write. The returned function runs after the write and reports any harm done. */
-  beginComparison?(tx: StoreView, nowMs: number): () => GuardFinding[];
+  beginComparison?(tx: StoreView, nowMs: number): (isRollback: boolean) => GuardFinding[];
 }
 
 export interface PriorServiceState {

@@ -1,21 +1,30 @@
+import { accepts, everyFinding, isHarmful, wildcardOf } from "../../api/syntax/findings.ts";
 import { ClusterError } from "../../base/errors.ts";
+import { groupBy } from "../../base/lists.ts";
+import type { GuardAnswers } from "../../gen/skep/GuardAnswers.ts";
 import type { GuardFinding } from "../../gen/skep/GuardFinding.ts";
 import type { GuardFindings } from "../../gen/skep/GuardFindings.ts";
 import type { GuardMode } from "../../gen/skep/GuardMode.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import type { ControlDeps } from "./methods.ts";
 
-interface GuardedRequest {
+export interface GuardedRequest {
   readonly guard?: GuardMode;
+  readonly answers?: GuardAnswers | null;
+  /** A rollback restores labels, whose answers were given for another write. */
+  readonly rollback?: boolean;
 }
 
 interface GuardedResponse {
   readonly findings?: GuardFindings;
 }
 
+/** Findings are sent in headers, so those beyond this limit are summarized as one. */
+const perPrefixMax = 5;
+
 /**
- * Like `store.update`, but runs the change guard, which compares the state before and after the write to detect harmful
- * effects. The findings are added to the result, or abort the write if the request uses GUARD_REJECT.
+ * Like `store.update`, but runs the change guard, which compares the state before and after the write. A finding that
+ * needs an answer aborts the write, and the others are added to the result.
  */
 export function guardedUpdate<T extends object>(
   { store, clock, admissions = [] }: Pick<ControlDeps, "store" | "clock" | "admissions">,
@@ -28,19 +37,63 @@ export function guardedUpdate<T extends object>(
         ? []
         : admissions.flatMap((admission) => admission.beginComparison?.(tx, clock.now()) ?? []);
     const result = write(tx);
-    const findings = comparisons.flatMap((compare) => compare());
-    return { ...result, ...reportFindings(findings, request) };
+    const findings = comparisons.flatMap((compare) => compare(request.rollback ?? false));
+    return { ...result, ...judgeFindings(findings, request) };
   });
 }
 
-/** The findings as part of a response. Throws FAILED_PRECONDITION instead if the request asks for that. */
-export function reportFindings(
-  items: GuardFinding[],
-  { guard }: GuardedRequest = {},
+/** Whether the request accepts the finding of this name. */
+export function isAccepted({ guard, answers }: GuardedRequest, name: string): boolean {
+  return guard === "GUARD_SKIP" || (answers?.names ?? []).some((answer) => accepts(answer, name));
+}
+
+/** Returns the findings for the response of a write. Throws FAILED_PRECONDITION if one of them needs an answer. */
+export function judgeFindings(
+  findings: readonly GuardFinding[],
+  request: GuardedRequest,
 ): GuardedResponse {
-  if (items.length === 0) return {};
-  if (guard !== "GUARD_REJECT") return { findings: { items } };
-  throw new ClusterError("FAILED_PRECONDITION", "the change needs a confirmation", {
-    details: { findings: JSON.stringify(items) },
+  const reported = reportFindings(findings, request);
+  const open = reported.findings?.items.filter(({ isAnswered }) => !isAnswered) ?? [];
+  const refused = open.filter(({ kind }) => request.guard === "GUARD_REJECT" || isHarmful(kind));
+  if (refused.length === 0) return reported;
+  throw new ClusterError("FAILED_PRECONDITION", refusalText(refused), {
+    details: { findings: JSON.stringify(refused) },
   });
+}
+
+/** Returns the findings for the response of a dry run. Those that the request names are known to the client. */
+export function reportFindings(
+  findings: readonly GuardFinding[],
+  request: GuardedRequest = {},
+): GuardedResponse {
+  const names = request.answers?.names.filter((answer) => answer !== everyFinding) ?? [];
+  const unknown = findings
+    .filter(({ name }) => !isAccepted({ answers: { names } }, name))
+    .map((finding) => ({
+      ...finding,
+      isAnswered: finding.isAnswered || isAccepted(request, finding.name),
+    }));
+  return unknown.length === 0 ? {} : { findings: { items: summarize(unknown) } };
+}
+
+function summarize(findings: readonly GuardFinding[]): GuardFinding[] {
+  const groups = groupBy(findings, ({ name, isAnswered }) => `${wildcardOf(name)} ${isAnswered}`);
+  return [...groups.values()].flatMap((group) => {
+    const omitted = group.slice(perPrefixMax);
+    const [first] = omitted;
+    // Summarizing a single finding would save nothing.
+    if (first === undefined || omitted.length === 1) return group;
+    const text = `${omitted.length} more findings of this kind are not listed`;
+    const summary = { ...first, name: wildcardOf(first.name), service: "", text, advice: "" };
+    return [...group.slice(0, perPrefixMax), summary];
+  });
+}
+
+// Docker's clients print only this text. `skep` and the console word their own from the findings.
+function refusalText(findings: readonly GuardFinding[]): string {
+  const names = [...new Set(findings.map(({ name }) => name))].join(",");
+  return [
+    ...findings.map(({ text, advice }) => (advice === "" ? text : `${text}; ${advice}`)),
+    `the change is refused; if you mean it, repeat it and add the service label "skep.accept=${names}", or give skep the flag "--accept ${names}"`,
+  ].join("\n");
 }

@@ -53,15 +53,15 @@ export function serviceMethods(deps: ControlDeps) {
       validateServiceSpec(unclassified);
       const requested = withDatabaseClassification(unclassified);
       const id = newId(random);
-      const warnings = await store.update((tx) => {
+      const { warnings, ...guardFindings } = await guardedUpdate(deps, request, (tx) => {
         const requestWarnings = admissions.flatMap(
           (admission) => admission.beforeRequest?.(tx, requested, {}) ?? [],
         );
         const specWarnings = writeNewService(tx, id, requested, context(request.author));
         for (const admission of admissions) admission.afterCreate?.(tx, id, request);
-        return [...requestWarnings, ...specWarnings];
+        return { warnings: [...requestWarnings, ...specWarnings] };
       });
-      return writeResponse(id, warnings);
+      return { ...writeResponse(id, warnings), ...guardFindings };
     },
     async updateService(request) {
       const requested = request.rollback ? null : required(request.spec, "the service's spec");

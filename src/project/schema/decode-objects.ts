@@ -19,10 +19,11 @@ import {
   record,
   text,
 } from "../fields/decode.ts";
+import { acceptKey, answerLists } from "./answers.ts";
 import { backup, backupKey } from "./decode-backup.ts";
 import { mountKinds, mountsKey } from "./project-paths.ts";
 
-/** The top-level key that selects what a deploy does if it would revert other people's changes. */
+/** The top-level key that selects what a command does about findings of the change guard. */
 export const onUndoKey = "x-skep-on-undo";
 export const onUndoChoices = ["ask", "warn", "refuse", "refuse-all"] as const;
 export type OnUndo = (typeof onUndoChoices)[number];
@@ -98,6 +99,7 @@ export const topLevel = record(
     // Decoded later by `readProjectPaths`, which needs the mounts of the services.
     [mountsKey]: decoder(`a map from paths to one of ${mountKinds.join(", ")}`, () => undefined),
     [backupKey]: backup,
+    [acceptKey]: answerLists,
     [onUndoKey]: choice(...onUndoChoices),
   },
   composeKeys,

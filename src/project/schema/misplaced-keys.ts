@@ -1,6 +1,7 @@
 import { editDistance } from "../../base/edit-distance.ts";
 import { child, type Entry, type MapTree, partsOf, type Tree } from "../load/tree.ts";
 import type { Problems } from "../problems.ts";
+import { acceptKey } from "./answers.ts";
 import { backupKey } from "./decode-backup.ts";
 import { onUndoKey } from "./decode-objects.ts";
 import { mountsKey } from "./project-paths.ts";
@@ -19,6 +20,7 @@ export const extensionPlaces: ReadonlyMap<string, readonly string[]> = new Map([
   [backupKey, [topLevel]],
   [mountsKey, [topLevel]],
   [onUndoKey, [topLevel]],
+  [acceptKey, [topLevel]],
 ]);
 
 const ownPrefix = "x-skep-";

@@ -2,6 +2,7 @@ import { defined } from "../../base/defined.ts";
 import { anything, type Decode } from "../fields/decode.ts";
 import { child, isNull, type MapTree, withChild } from "../load/tree.ts";
 import type { Problems, SourceLocation } from "../problems.ts";
+import { acceptKey } from "./answers.ts";
 import { type BackupFields, backupKey } from "./decode-backup.ts";
 import {
   type ConfigFields,
@@ -33,6 +34,7 @@ export interface Project {
   readonly name?: string;
   readonly backup?: BackupFields;
   readonly onUndo?: OnUndo;
+  readonly answers?: readonly string[];
   readonly services: readonly ProjectService[];
   readonly networks: Readonly<Record<string, NetworkFields>>;
   readonly volumes: Readonly<Record<string, StackVolumeFields>>;
@@ -49,12 +51,13 @@ export function decodeProject(tree: MapTree, problems: Problems, buildsImages = 
     name,
     [backupKey]: backup,
     [onUndoKey]: onUndo,
+    [acceptKey]: answers,
   } = topLevel(tree, "", problems) ?? {};
   const locations = new Map<string, SourceLocation>();
   const read = <T extends object>(section: string, decode: Decode<T>): Record<string, T> =>
     decodeSection(tree, section, decode, problems, locations);
   return {
-    ...defined({ version, name, backup, onUndo }),
+    ...defined({ version, name, backup, onUndo, answers: answers?.flat() }),
     services: decodeServices(tree, problems, buildsImages),
     networks: read("networks", network),
     volumes: read("volumes", volume),

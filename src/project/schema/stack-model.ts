@@ -50,7 +50,7 @@ export interface UpInfo {
 
 /** The checked content of the compose files. Services are in the order of deployment. */
 export interface StackModel
-  extends Omit<Project, "services" | "secrets" | "configs" | "locations"> {
+  extends Omit<Project, "services" | "secrets" | "configs" | "locations" | "answers"> {
   /** Set if the files are read with the semantics of `docker compose up` rather than `docker stack deploy`. */
   readonly isComposeMode?: true;
   readonly up?: UpInfo;

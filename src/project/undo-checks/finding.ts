@@ -4,6 +4,8 @@ import { shellWord } from "../../base/shell-word.ts";
 /** A change by someone else that a deploy would revert. */
 export interface Finding {
   readonly kind: "commit" | "by-hand" | "private-file" | "variable" | "sources" | "second-stack";
+  /** What an answer must say. Without it, the finding is a notice. */
+  readonly name?: string;
   /**
    * Completes the sentence "this deploy …": "replaces ./site.key, which ann@laptop sent". Contains names, never values.
    */

@@ -188,9 +188,8 @@ async function create(
     Unchanged: response.isUnchanged,
     Warnings: [
       ...new Set([
-        // Findings are risky changes that the leader has noticed. A client that sets no guard mode gets them as
-        // warnings.
-        ...(mode.guard ? [] : findingWarnings(response)),
+        // A client that sets a guard mode reviews the findings of a dry run itself.
+        ...(mode.guard && isDryRun ? [] : findingWarnings(response)),
         ...warnings,
         ...response.warnings,
         ...portWarnings,

@@ -90,11 +90,14 @@ async function create(request: RestRequest, context: RestContext): Promise<Reply
       };
   const { spec } = await pinTag(request, backend, named);
   const portWarnings = backend.node.portWarnings?.(spec.endpoint?.ports ?? []);
-  const { service, warnings } = await backend.cluster.createService({
-    spec,
-    author: describeManualEdit(request, context, []).user,
-    ...dockerDeploys.requestFields(request),
-  });
+  const { service, warnings, ...guarded } = await backend.cluster
+    .createService({
+      spec,
+      author: describeManualEdit(request, context, []).user,
+      ...dockerDeploys.requestFields(request),
+      ...guardOf(request),
+    })
+    .catch(rethrowFindings);
   const { id } = must(service, "the created service");
   dockerDeploys.noteWrite(request, id);
   request.onEffect?.({
@@ -105,7 +108,13 @@ async function create(request: RestRequest, context: RestContext): Promise<Reply
   });
   return created({
     ID: id,
-    Warnings: warningsJson(fieldWarnings, warnings, addressLabelWarnings(spec), await portWarnings),
+    Warnings: warningsJson(
+      fieldWarnings,
+      findingWarnings(guarded),
+      warnings,
+      addressLabelWarnings(spec),
+      await portWarnings,
+    ),
   });
 }
 

@@ -86,9 +86,6 @@ export type ErrorReason =
   /** A service needs the volume, which is empty. */
   | "service-volume";
 
-/** The kinds of loss reported by the change guard, which checks a change before it is applied. */
-export type GuardFindingKind = "access" | "route" | "last-task" | "certificate" | "last-admin";
-
 /** The response header that carries the ErrorReason, so that the body stays Docker-compatible. */
 export const reasonHeader = "skep-reason";
 

@@ -24,14 +24,16 @@ export async function guardRollback(
   const lines = lossesOf(run, plan).map(({ text }) => text);
   if (lines.length === 0) return plan;
   const canAsk = mayAsk(flags) && !flags.dryRun;
+  const setting =
+    (await fetchOnUndoSetting(session, run.stack, run.releases)) ??
+    onUndoSettingOf(plan.dryRun.Release);
+  // The prompt offers to keep the changes, so it takes the place of a refusal.
+  const asksInstead = canAsk && setting !== "warn";
   const action = chooseAction({
-    flag: flags.onUndo,
-    setting:
-      (await fetchOnUndoSetting(session, run.stack, run.releases)) ??
-      onUndoSettingOf(plan.dryRun.Release),
+    flags,
+    setting: asksInstead ? "ask" : setting,
     canAsk,
-    // The prompt offers to keep the changes, so losing them is always an explicit choice.
-    isRequested: canAsk,
+    effect: "notice",
   });
   if (action === "refuse" && !flags.dryRun)
     throw new Error([...lines, `nothing was rolled back; ${advice}`].join("\n"));

@@ -87,7 +87,7 @@ const manualChanges: Admission = {
 const changeGuard: Admission = {
   beginComparison(tx, nowMs) {
     const before = guardedState(tx);
-    return () => compareStates(tx, before, guardedState(tx), nowMs);
+    return (isRollback) => compareStates(tx, before, guardedState(tx), { nowMs, isRollback });
   },
 };
 

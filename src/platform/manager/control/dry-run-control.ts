@@ -23,7 +23,7 @@ export function dryRunMethods({
       const after = stateAfterDryRun(view, { ...input, services: acceptedServices });
       return {
         ...response,
-        ...reportFindings(compareStates(view, guardedState(view), after, nowMs)),
+        ...reportFindings(compareStates(view, guardedState(view), after, { nowMs })),
       };
     },
   };

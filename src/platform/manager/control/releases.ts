@@ -4,7 +4,7 @@ import { newId } from "../../../base/ids.ts";
 import { lastOfEach } from "../../../base/lists.ts";
 import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
 import type { Release } from "../../../gen/skep/Release.ts";
-import { reportFindings } from "../../../manager/control/guarded-update.ts";
+import { judgeFindings, reportFindings } from "../../../manager/control/guarded-update.ts";
 import type { ControlMethods } from "../../../manager/control/methods.ts";
 import { preflightTunnel } from "../../../manager/encryption/tunnel-preflight.ts";
 import { imageKey } from "../../../model/images/image-key.ts";
@@ -65,13 +65,12 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
         if (response.basis === "" || request.guard === "GUARD_SKIP") return response;
         // Even without a new release, the labels of a secret may have changed.
         const steps = response.isUnchanged ? [] : (response.release?.steps ?? []);
-        const findings = compareStates(
-          tx,
-          before,
-          guardedState(tx, plannedByRelease(steps)),
-          clock.now(),
-        );
-        return { ...response, ...reportFindings(findings, request.isDryRun ? {} : request) };
+        const findings = compareStates(tx, before, guardedState(tx, plannedByRelease(steps)), {
+          nowMs: clock.now(),
+          isRollback: request.isRollback,
+        });
+        const report = request.isDryRun ? reportFindings : judgeFindings;
+        return { ...response, ...report(findings, request) };
       };
       return request.isDryRun ? acceptGuarded(store.begin()) : await store.update(acceptGuarded);
     },

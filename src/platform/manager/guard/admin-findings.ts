@@ -1,8 +1,9 @@
-import type { GuardFinding } from "../../../gen/skep/GuardFinding.ts";
+import { findingName } from "../../../api/syntax/findings.ts";
 import type { User } from "../../../gen/skep/User.ts";
+import type { Finding } from "./finding.ts";
 
 /** Reports a change that removes the last admin, or the last admin with an ssh key. */
-export function adminFindings(before: readonly User[], after: readonly User[]): GuardFinding[] {
+export function adminFindings(before: readonly User[], after: readonly User[]): Finding[] {
   const isAdmin = ({ rights }: User) => rights.includes("admin");
   const isSshAdmin = (user: User) => isAdmin(user) && user.keys.length > 0;
   const lastRemoved = (matches: typeof isAdmin) =>
@@ -12,7 +13,9 @@ export function adminFindings(before: readonly User[], after: readonly User[]): 
   return [
     {
       kind: "last-admin",
+      name: findingName("last-admin", lost.name),
       stack: "",
+      service: "",
       text: `the swarm loses its last admin${after.some(isAdmin) ? " with an ssh key" : ""}, user ${lost.name}`,
       advice: "root on a manager can add another with `skep user add --key FILE NAME admin`",
     },

@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
-import type { GuardFinding } from "../../../gen/skep/GuardFinding.ts";
+import { findingName } from "../../../api/syntax/findings.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { describeDefect, nextDefect } from "../certificates/certificate-defect.ts";
 import { planCertificate } from "../certificates/plan-certificate.ts";
 import { UserCertificates, userCertificatesFor } from "../certificates/user-certificates.ts";
-import { groupFindings, type SiteLoss } from "./group-findings.ts";
+import type { Finding } from "./finding.ts";
 import type { GuardedState } from "./guarded-state.ts";
 
 /**
@@ -15,7 +15,7 @@ export function certificateFindings(
   before: GuardedState,
   after: GuardedState,
   nowMs: number,
-): GuardFinding[] {
+): Finding[] {
   if (isDeepStrictEqual(before.certificates, after.certificates)) return [];
   const reader = new UserCertificates();
   const all = after.certificates.flatMap((secret) => reader.of(secret) ?? []);
@@ -23,7 +23,7 @@ export function certificateFindings(
   const stackByHost = new Map(
     after.services.flatMap(({ routes, stack }) => routes.map(({ host }) => [host, stack] as const)),
   );
-  const losses = [...stackByHost].flatMap(([host, stack]): SiteLoss | [] => {
+  return [...stackByHost].flatMap(([host, stack]): Finding | [] => {
     const current = view.get("certificate", host);
     const state = {
       host,
@@ -47,11 +47,11 @@ export function certificateFindings(
       : { cause: `secret ${current?.served?.origin} is withdrawn`, advice: "" };
     return {
       kind: "certificate",
+      name: findingName("certificate", host),
       stack,
-      site: host,
-      loss: `a valid certificate: ${cause}`,
+      service: "",
+      text: `site ${host} loses a valid certificate: ${cause}`,
       advice,
     };
   });
-  return groupFindings(losses);
 }

@@ -1,35 +1,35 @@
-import { groupBy } from "../../../base/lists.ts";
 import type { GuardFinding } from "../../../gen/skep/GuardFinding.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { adminFindings } from "./admin-findings.ts";
 import { certificateFindings } from "./certificate-findings.ts";
+import type { Finding } from "./finding.ts";
 import type { GuardedState } from "./guarded-state.ts";
+import { withLabelAnswers } from "./label-answers.ts";
 import { siteFindings } from "./site-findings.ts";
 
-/** Findings are sent in headers, so those beyond this limit are summarized as a count. */
-const perKindMax = 5;
+/** What the guard knows about a write, besides the states before and after it. */
+export interface WriteFacts {
+  readonly nowMs: number;
+  readonly isRollback?: boolean;
+  /** Findings that the caller has made from the request itself. */
+  readonly findings?: readonly Finding[];
+}
 
 /**
- * The change guard: finds harmful effects of a change, such as a site losing its route. `view` supplies the settings
- * and the served certificates, which the change does not affect.
+ * The change guard: finds the effects of a change that its author may not intend, such as a site losing its login.
+ * `view` supplies the settings and the served certificates, which the change does not affect.
  */
 export function compareStates(
   view: StoreView,
   before: GuardedState,
   after: GuardedState,
-  nowMs: number,
+  { nowMs, isRollback, findings: ofRequest = [] }: WriteFacts,
 ): GuardFinding[] {
   const findings = [
+    ...ofRequest,
     ...siteFindings(before.services, after.services, view.cluster()?.maintenance?.sites),
     ...certificateFindings(view, before, after, nowMs),
     ...adminFindings(before.users, after.users),
   ];
-  return [...groupBy(findings, ({ kind }) => kind).values()].flatMap((ofKind) => {
-    const omitted = ofKind.slice(perKindMax);
-    const [firstOmitted] = omitted;
-    // Summarizing a single finding would save nothing.
-    if (firstOmitted === undefined || omitted.length === 1) return ofKind;
-    const text = `${omitted.length} more findings of this kind are not listed`;
-    return [...ofKind.slice(0, perKindMax), { ...firstOmitted, text, advice: "" }];
-  });
+  return withLabelAnswers(findings, before.answers, isRollback ? [] : after.answers, nowMs);
 }

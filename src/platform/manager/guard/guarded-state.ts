@@ -1,3 +1,4 @@
+import { acceptLabel, answersIn } from "../../../api/syntax/findings.ts";
 import type { DryRunRequest } from "../../../gen/skep/DryRunRequest.ts";
 import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
 import type { Route } from "../../../gen/skep/Route.ts";
@@ -18,6 +19,14 @@ export interface GuardedState {
   readonly services: readonly RoutedService[];
   readonly certificates: readonly Pick<Secret, "spec">[];
   readonly users: readonly User[];
+  readonly answers: readonly LabelledService[];
+}
+
+/** A service with answers in its label. */
+export interface LabelledService {
+  readonly name: string;
+  readonly stack: string;
+  readonly answers: readonly string[];
 }
 
 export interface RoutedService {
@@ -52,6 +61,7 @@ export function guardedState(view: StoreView, planned: PlannedSpecs = new Map())
       ({ spec, superseded }) => !superseded && isCertificateSecret(spec),
     ),
     users: view.cluster()?.users?.users ?? [],
+    answers: labelledServices(view, planned),
   };
 }
 
@@ -84,6 +94,18 @@ export function stateAfterDryRun(
       ...secrets.filter(isCertificateSecret).map((spec) => ({ spec })),
     ],
   };
+}
+
+function labelledServices(view: StoreView, planned: PlannedSpecs): LabelledService[] {
+  const hasAnswers = (spec: ServiceSpec | null) => spec?.annotations?.labels[acceptLabel];
+  const unchanged = [...view.all("service")].flatMap(({ spec, pendingDelete }) =>
+    hasAnswers(spec) && !pendingDelete && !planned.has(specName(spec)) ? [spec] : [],
+  );
+  return [...unchanged, ...[...planned.values()].filter(hasAnswers)].map((spec) => ({
+    name: specName(spec),
+    stack: stackOfSpec(spec),
+    answers: answersIn(spec?.annotations?.labels),
+  }));
 }
 
 function routedService(spec: ServiceSpec | null, isStopped = false): RoutedService {

@@ -1,16 +1,25 @@
 import { isDeepStrictEqual } from "node:util";
+import { findingName } from "../../../api/syntax/findings.ts";
 import { routeName } from "../../../api/syntax/routes/route-text.ts";
-import { fewNames } from "../../../base/lists.ts";
-import type { GuardFinding } from "../../../gen/skep/GuardFinding.ts";
+import { fewNames, groupBy } from "../../../base/lists.ts";
 import type { Maintenance } from "../../../gen/skep/Maintenance.ts";
 import type { Route } from "../../../gen/skep/Route.ts";
-import { groupFindings, type SiteLoss } from "./group-findings.ts";
+import type { Finding } from "./finding.ts";
 import type { RoutedService } from "./guarded-state.ts";
 import { lostRestrictions } from "./lost-restrictions.ts";
 
 interface Site {
   readonly route: Route;
   readonly service: RoutedService;
+}
+
+interface SiteLoss {
+  readonly kind: Finding["kind"];
+  /** The beginning of the finding's name, if it is not the kind. */
+  readonly prefix?: string;
+  /** The rest of a sentence that begins with "site a.test loses". */
+  readonly loss: string;
+  readonly advice?: string;
 }
 
 /**
@@ -21,31 +30,38 @@ export function siteFindings(
   before: readonly RoutedService[],
   after: readonly RoutedService[],
   maintenance: readonly Pick<Maintenance, "host" | "stack">[] = [],
-): GuardFinding[] {
+): Finding[] {
   if (isDeepStrictEqual(before, after)) return [];
   const next = sitesOf(after);
-  const losses = [...sitesOf(before)].flatMap(([name, site]) => {
+  return [...sitesOf(before)].flatMap(([name, site]) => {
     const { stack } = site.service;
     const isInMaintenance = maintenance.some(
       (entry) => entry.host === site.route.host && entry.stack === stack,
     );
     return lossesOf(site, next.get(name) ?? fallbackSite(site, next))
       .filter(({ kind }) => kind !== "last-task" || !isInMaintenance)
-      .map((loss) => ({ ...loss, stack, site: name }));
+      .map(({ kind, prefix = kind, loss, advice = "" }) => ({
+        kind,
+        name: findingName(prefix, name),
+        stack,
+        service: site.service.name,
+        text: `site ${name} loses ${loss}`,
+        advice,
+      }));
   });
-  return groupFindings(losses);
 }
 
 function lossesOf({ route, service }: Site, next: Site | undefined) {
-  const losses: Pick<SiteLoss, "kind" | "loss" | "advice">[] = [];
+  const losses: SiteLoss[] = [];
   if (next === undefined)
     losses.push({ kind: "route", loss: `the route to service ${service.name}` });
   // A redirect needs no task, and shows no content.
   if (next === undefined || next.route.redirectTo) return losses;
-  const options = lostRestrictions(route, next.route);
-  if (options.length > 0)
+  const lost = groupBy(lostRestrictions(route, next.route), (option) => option.replace(/=.*/, ""));
+  for (const [prefix, options] of lost)
     losses.push({
       kind: "access",
+      prefix,
       loss: `the protection of ${fewNames(options, 5)}`,
       advice: "a route is replaced as a whole, so repeat all options that it should keep",
     });

@@ -28,7 +28,7 @@ const fileLogDrivers = ["", "json-file", "local", "none"];
  * routes.
  */
 const harmlessSetting =
-  /^skep\.(schedule(\.timezone|\.overlap)?|autoscale|database|rebalance|update-(canary|probe)|job-timeout|access-log|stop-(delay|drain-period)|keep-source|routes|host-ip)$/;
+  /^skep\.(accept|schedule(\.timezone|\.overlap)?|autoscale|database|rebalance|update-(canary|probe)|job-timeout|access-log|stop-(delay|drain-period)|keep-source|routes|host-ip)$/;
 const harmlessNetworkOptions = ["encrypted", "com.docker.network.driver.mtu"];
 /** The Docker API without and with TLS, swarm management, and Skep's other ports. */
 const daemonPorts = [2375, 2376, 2377, defaultVxlanPort, workerImagePort, defaultWireguardPort];

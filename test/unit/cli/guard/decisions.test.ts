@@ -4,28 +4,30 @@ import { chooseAction } from "../../../../src/cli/guard/choose-action.ts";
 import { drainFindings } from "../../../../src/cli/guard/guard-drain.ts";
 import { partOf, table } from "../../../support/tables.ts";
 
+const script = { flags: {}, canAsk: false, effect: "harm" } as const;
+const terminal = { ...script, canAsk: true };
+
 table("the response to a finding", chooseAction, {
-  "a terminal asks": [{ canAsk: true }, "ask"],
-  "a script warns": [{ canAsk: false }, "warn"],
-  "the project turns the question off": [{ canAsk: true, setting: "warn" }, "warn"],
-  "the project refuses": [{ canAsk: true, setting: "refuse" }, "refuse"],
-  "the flag gets past that": [{ canAsk: true, setting: "refuse", flag: "warn" }, "warn"],
-  "a script may still stop a service": [
-    { canAsk: false, setting: "refuse", isRequested: true },
+  "a script refuses harm": [script, "refuse"],
+  "a script warns of a notice": [{ ...script, effect: "notice" }, "warn"],
+  "a terminal asks about harm": [terminal, "ask"],
+  "a terminal asks about a notice": [{ ...terminal, effect: "notice" }, "ask"],
+  "--yes accepts harm": [{ ...script, flags: { yes: true } }, "warn"],
+  "so does the project's warn": [{ ...script, setting: "warn" }, "warn"],
+  "refuse refuses a notice": [{ ...terminal, setting: "refuse", effect: "notice" }, "refuse"],
+  "so does refuse-all": [{ ...script, setting: "refuse-all", effect: "notice" }, "refuse"],
+  "--yes does not get past refuse": [
+    { ...script, setting: "refuse", flags: { yes: true } },
+    "refuse",
+  ],
+  "--on-undo does": [{ ...script, setting: "refuse", flags: { onUndo: "warn" } }, "warn"],
+  "a terminal does not ask about the purpose": [{ ...terminal, effect: "purpose" }, "warn"],
+  "not even with --on-undo ask": [
+    { ...terminal, effect: "purpose", flags: { onUndo: "ask" } },
     "warn",
   ],
-  "a terminal asks about that": [{ canAsk: true, setting: "refuse", isRequested: true }, "ask"],
-  "the flag refuses even that": [{ canAsk: false, flag: "refuse", isRequested: true }, "refuse"],
-  "refuse lets a script pass an opt-in finding": [
-    { canAsk: false, setting: "refuse", isOptIn: true },
-    "warn",
-  ],
-  "a terminal asks about it": [{ canAsk: true, flag: "refuse", isOptIn: true }, "ask"],
-  "refuse-all refuses it": [{ canAsk: false, setting: "refuse-all", isOptIn: true }, "refuse"],
-  "refuse-all still lets a script stop a service": [
-    { canAsk: false, setting: "refuse-all", isRequested: true },
-    "warn",
-  ],
+  "the project does not refuse it": [{ ...script, setting: "refuse", effect: "purpose" }, "warn"],
+  "the flag does": [{ ...script, flags: { onUndo: "refuse" }, effect: "purpose" }, "refuse"],
 });
 
 interface Drain {

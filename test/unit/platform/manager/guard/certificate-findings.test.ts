@@ -56,7 +56,7 @@ async function renew(versions: Version[]): Promise<string> {
 }
 
 const incomplete =
-  /^sites a.test, b.test lose .* intermediate.*\nvisitors of a.test, b.test .* intermediate.*$/;
+  /^(site [ab].test loses .* intermediate.*\n){2}visitors of a.test, b.test .* intermediate.*$/;
 
 asyncTable("a renewed certificate", renew, {
   "lacks a served name": [

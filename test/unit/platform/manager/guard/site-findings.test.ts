@@ -26,9 +26,9 @@ table(
       [[web("a:80,login=x")], [api("a:80")]],
       "site a loses the protection of login=x",
     ],
-    "one for all routes of a service": [
+    "one for each route of a service": [
       [[web("a:80;b:80")], []],
-      "sites a, b lose the route to service web",
+      "site a loses the route to service web\nsite b loses the route to service web",
     ],
     "a path that falls to another service": [
       [[web("a:80"), api("a/api:80")], [web("a:80")]],

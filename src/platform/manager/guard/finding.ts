@@ -1,0 +1,7 @@
+import type { GuardFindingKind } from "../../../api/syntax/findings.ts";
+import type { GuardFinding } from "../../../gen/skep/GuardFinding.ts";
+
+/** What a comparison reports, before the write's answers are applied. */
+export interface Finding extends Omit<GuardFinding, "kind" | "isAnswered"> {
+  readonly kind: GuardFindingKind;
+}
