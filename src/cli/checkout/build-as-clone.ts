@@ -3,7 +3,11 @@ import { basename, dirname } from "node:path";
 import type { BuildLineJson } from "../../api/wire/build.ts";
 import type { RequestedFiles } from "../../base/file-selection/match-source.ts";
 import { isSender, senderOfRelease } from "../../project/checkout/checkout.ts";
-import { isDependencyFolder, isToolLeftover } from "../../project/checkout/generated-files.ts";
+import {
+  cacheFolderName,
+  isDependencyFolder,
+  isToolLeftover,
+} from "../../project/checkout/generated-files.ts";
 import { contextEntries, type LocalContext } from "../build/context-files.ts";
 import type { ContextView } from "../build/context-view.ts";
 import type { BuildCall } from "../build/send-build.ts";
@@ -36,13 +40,15 @@ export async function buildAsClone(
   const hidden = new Set<string>();
   // A preview stack gets private files only on request.
   const isWithheld = (path: string) =>
-    !files.supplied.has(path) && files.checkoutDeploy.isWithheld(path);
+    basename(path) === cacheFolderName ||
+    (!files.supplied.has(path) && files.checkoutDeploy.isWithheld(path));
   const cleanView: ContextView = {
     name: "clean",
     added: files.supplied,
     modeOf: (...args) => files.modeOf(...args),
     isHidden(path) {
       const name = basename(path);
+      if (name === cacheFolderName) return true;
       // A dependency folder inside an ignored folder, such as dist/vendor, is bundler output that must be served.
       const isGenerated =
         isToolLeftover(name) || (isDependencyFolder(name) && !checkout.isIgnored(dirname(path)));

@@ -7,14 +7,23 @@ import type { EntryJson } from "../../api/wire/build-session.ts";
 import { groupBy } from "../../base/lists.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { isSender, normalizedGitMode } from "../../project/checkout/checkout.ts";
-import { missingPrivateEntries, parentsOf } from "../../project/checkout/merge-entries.ts";
+import {
+  isDeletedBySender,
+  missingPrivateEntries,
+  parentsOf,
+} from "../../project/checkout/merge-entries.ts";
 import { isBelow, projectRelativePath } from "../../project/schema/project-paths.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import { abbreviateNames } from "../../project/undo-checks/finding.ts";
 import { replacedFiles } from "../../project/undo-checks/private-files.ts";
 import type { Session } from "../session.ts";
 import type { CheckoutDeploy } from "./open-checkout.ts";
-import { fetchStoredFiles, retainedFilesMessage, type StoredFile } from "./stored-files.ts";
+import {
+  deletedFilesText,
+  fetchStoredFiles,
+  retainedFilesMessage,
+  type StoredFile,
+} from "./stored-files.ts";
 
 /**
  * The archive must fit into a secret. If an ignored file or folder would exceed this limit, only its name is stored.
@@ -91,6 +100,13 @@ export class BuildFiles {
       ({ path }) => absent.has(path) || (isPrivate(path) && exists(path)),
     );
     this.#files = new Map(retained.map((file) => [file.path, file]));
+    const deleted = notDropped
+      .filter((file) => !absent.has(file.path))
+      .filter((file) => isDeletedBySender(checkout, checkout.repoRoot, file))
+      // A name-only entry is stored as a folder, whatever it stands for.
+      .map((file) => (file.content === tooLarge ? { ...file, type: "file" as const } : file));
+    const deletedText = deletedFilesText(checkout, checkout.repoRoot, deleted);
+    if (deletedText) this.messages.add(`builds no longer get ${deletedText}`);
     // Supply only files that git would ignore here. A deployer can write the secret, and must not be able to inject
     // other files into an administrator's build.
     const checkIgnorePath = ({ path, type }: StoredFile) =>
@@ -166,7 +182,7 @@ export class BuildFiles {
 
   /** Archives the entries of the ignored file or folder `root`, or only its name if they do not fit. */
   #store(root: string, group: readonly EntryJson[], bytes: number): void {
-    const { checkout, findings } = this.checkoutDeploy;
+    const { checkout, findings, sentFiles } = this.checkoutDeploy;
     const origin = { isLocal: true, sender: checkout.name } as const;
     const paths = new Set(group.map(([path]) => path));
     const others = [...this.#files.values()].filter(({ path }) => !paths.has(path));
@@ -174,6 +190,7 @@ export class BuildFiles {
       (sum, { size, path }) => sum + size + path.length + entryOverheadBytes,
       0,
     );
+    sentFiles?.add(join(checkout.repoRoot, root));
     if (otherBytes + bytes > archiveBytesMax) {
       if (this.#files.get(root)?.content === tooLarge) return;
       for (const path of paths) this.#files.delete(path);
@@ -184,6 +201,7 @@ export class BuildFiles {
     const replaced: StoredFile[] = [];
     for (const entry of group) {
       const file = { ...readStoredFile(checkout.repoRoot, entry), ...origin };
+      sentFiles?.add(join(checkout.repoRoot, file.path));
       const previous = this.#files.get(file.path);
       if (previous?.content === file.content && previous.mode === file.mode) continue;
       if (previous?.type === "file" && !isSender(checkout, previous.sender ?? ""))

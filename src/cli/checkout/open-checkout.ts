@@ -2,11 +2,13 @@ import { statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import type { ProjectPlaceJson, ReleaseJson } from "../../api/wire/release.ts";
 import { checkoutName } from "../../client/connection/client-name.ts";
-import type { Checkout } from "../../project/checkout/checkout.ts";
+import { type Checkout, isCiCheckout } from "../../project/checkout/checkout.ts";
 import { gitWouldIgnore, loadGitIgnored } from "../../project/checkout/git-ignored.ts";
 import { isWithin } from "../../project/schema/project-paths.ts";
 import type { Finding } from "../../project/undo-checks/finding.ts";
+import type { Project } from "../project/open-project.ts";
 import type { Preview } from "../project/preview.ts";
+import { SentFiles } from "./sent-files.ts";
 
 /**
  * The state of one deploy from a checkout (a local copy of the project). Deploy steps append `findings`: ways in which
@@ -26,11 +28,13 @@ export interface CheckoutDeploy {
   readonly pathLabels: Record<string, string>;
   /** `--drop-file` paths that have not yet matched any file stored in the cluster. */
   readonly unusedDrops: Set<string>;
+  /** Undefined without git, and in CI, where a job that lacks a file says nothing about the job that had it. */
+  readonly sentFiles: SentFiles | undefined;
 }
 
 /** `drops` are the `--drop-file` paths. They are relative to the project folder, like the paths in messages. */
 export function beginCheckoutDeploy(
-  folder: string,
+  { stack, folder }: Pick<Project, "stack" | "folder">,
   place: ProjectPlaceJson,
   releases: readonly ReleaseJson[],
   preview: Preview,
@@ -50,8 +54,10 @@ export function beginCheckoutDeploy(
   });
   const cloneUmasks = cloneStats?.isDirectory() ? [~cloneStats.mode & 0o077] : [];
   const unusedDrops = new Set(drops);
+  const name = checkoutName(repoRoot);
+  const sentFiles = hasGit && !isCiCheckout(name) ? new SentFiles(folder, stack) : undefined;
   const checkout: Checkout = {
-    name: checkoutName(repoRoot),
+    name,
     folder,
     repoRoot,
     hasGit,
@@ -64,6 +70,7 @@ export function beginCheckoutDeploy(
       for (const drop of matching) unusedDrops.delete(drop);
       return matching.length > 0;
     },
+    hasDeleted: (path) => sentFiles?.hasDeleted(path) ?? false,
   };
   const isWithheld = (path: string) => isWithin(path, repoRoot) && preview.isWithheld(path);
   return {
@@ -75,5 +82,6 @@ export function beginCheckoutDeploy(
     findings: [],
     pathLabels: {},
     unusedDrops,
+    sentFiles,
   };
 }

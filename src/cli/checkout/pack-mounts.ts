@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { relative } from "node:path";
+import { join, relative } from "node:path";
 import { bytesMax, type Entry, entriesMax } from "../../api/syntax/project-files/archive.ts";
 import type {
   FilesFoundJson,
@@ -9,21 +9,25 @@ import type {
 import { invalidArgument } from "../../base/errors.ts";
 import { senderOfVersion } from "../../project/checkout/checkout.ts";
 import { mergeEntries } from "../../project/checkout/merge-entries.ts";
+import { withRemovedPaths } from "../../project/checkout/removed-paths.ts";
 import { kindMarkOf } from "../../project/folders/apply-placements.ts";
 import type { Disk } from "../../project/folders/disk.ts";
 import { secretNameOf } from "../../project/folders/object-names.ts";
 import { type Packed, pack, withHashes } from "../../project/folders/pack.ts";
 import type { Placement } from "../../project/folders/plan-folders.ts";
+import { isBelow, isWithin } from "../../project/schema/project-paths.ts";
 import { replacedFiles } from "../../project/undo-checks/private-files.ts";
 import type { Session } from "../session.ts";
 import type { CheckoutDeploy } from "./open-checkout.ts";
-import { fetchStoredFiles, retainedFilesMessage } from "./stored-files.ts";
+import { deletedFilesText, fetchStoredFiles, retainedFilesMessage } from "./stored-files.ts";
 
 /** A mount with the archive of its files. `packed` is unset if the cluster's existing archive is reused. */
 export interface PackedMount extends Placement {
   readonly packed?: Packed | undefined;
   /** Large archives are stored as images. This is the image ID, if the cluster already has it. */
   readonly image?: string | undefined;
+  /** What happens to the stored private files that this checkout lacks. */
+  readonly notes?: readonly string[];
 }
 
 export interface PackDeps {
@@ -53,6 +57,8 @@ export async function packMounts(
       checkoutDeploy && isMerged(placement)
         ? mergeEntries(checkoutDeploy.checkout, placement.source.path, entries).entries
         : entries;
+    for (const { path, isLocal } of isMerged(placement) ? sent : [])
+      if (isLocal) checkoutDeploy?.sentFiles?.add(join(placement.source.path, path));
     return { ...placement, entries, packed: pack(placement.source, sent, disk) };
   });
   const Archives = (checkoutDeploy ? localMounts.filter(isMerged) : []).map(
@@ -80,7 +86,9 @@ export async function packMounts(
   for (const mount of localMounts) {
     const storedArchive = Different.find(({ Name }) => Name === secretNameOf(stack, mount.source));
     if (storedArchive && checkoutDeploy)
-      mounts.push(await mergeWithStoredArchive(mount, storedArchive, checkoutDeploy, deps));
+      mounts.push(
+        await mergeWithStoredArchive(mount, placements, storedArchive, checkoutDeploy, deps),
+      );
     else mounts.push(mount);
   }
   if (newKeys(mounts).length > 0) await queryAndRecordImages({ Keys: newKeys(mounts) });
@@ -89,6 +97,7 @@ export async function packMounts(
 
 async function mergeWithStoredArchive(
   mount: PackedMount,
+  placements: readonly Placement[],
   { Name, ID, Kind, Entries }: PresentArchiveJson,
   { checkout, releases, findings }: CheckoutDeploy,
   { session, stack, disk }: PackDeps,
@@ -101,20 +110,36 @@ async function mergeWithStoredArchive(
     return mount;
   }
   const sender = senderOfVersion(releases, ID);
-  const { entries, retained, replaced, isUnchanged } = mergeEntries(
-    checkout,
+  // A missing path that is a mount of its own keeps what runs. Its data or its mount point is in this mount.
+  const isNamed = (path: string) =>
+    placements.some(
+      (inner) =>
+        inner.existingSecret &&
+        isBelow(inner.source.path, source.path) &&
+        isWithin(path, inner.source.path),
+    );
+  const { retained, deleted, dropped, replaced, isUnchanged, ...merged } = mergeEntries(
+    { ...checkout, hasDeleted: (path) => !isNamed(path) && checkout.hasDeleted(path) },
     source.path,
     mount.entries ?? [],
     Entries,
     sender,
   );
   findings.push(...replacedFiles(checkout, source.path, replaced));
-  const text = retainedFilesMessage(checkout, source.path, retained);
-  // The message ends in "`--drop-file …` removes it". For a volume, the sentence continues.
-  const note =
-    text && mount.volume ? `${text} from the release, and \`rm\` in a task from the volume` : text;
+  const removed = [...deleted, ...dropped]
+    .map(({ path }) => path)
+    .filter((path) => !isNamed(join(source.path, path)));
+  const entries = mount.volume
+    ? withRemovedPaths(merged.entries, removed, Entries)
+    : merged.entries;
+  const deletedText = deletedFilesText(checkout, source.path, deleted);
+  const exception = mount.volume ? "; the volume keeps a file that a task wrote or changed" : "";
+  const notes = [
+    deletedText && `removes ${deletedText}${exception}`,
+    retainedFilesMessage(checkout, source.path, retained),
+  ].flatMap((text) => text ?? []);
   if (isUnchanged && Kind === kindMarkOf(mount))
-    return { ...mount, entries, note, packed: undefined, existingSecret: Name };
+    return { ...mount, entries, notes, packed: undefined, existingSecret: Name };
   checkLimits(mount, entries);
   const Paths = retained.filter(({ size }) => size > 0).map(({ path }) => path);
   const stored =
@@ -123,7 +148,7 @@ async function mergeWithStoredArchive(
     const file = stored?.get(relative(source.path, path));
     return file ? [file.data] : disk.read(path);
   };
-  return { ...mount, entries, note, packed: pack(source, entries, { read }) };
+  return { ...mount, entries, notes, packed: pack(source, entries, { read }) };
 }
 
 function checkLimits({ source: { displayPath } }: Placement, entries: readonly Entry[]): void {

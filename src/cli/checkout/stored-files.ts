@@ -49,3 +49,16 @@ export function retainedFilesMessage(
   const shellQuoted = /^[\w./-]+$/.test(first) ? first : `'${first.replaceAll("'", "'\\''")}'`;
   return `keeps ${abbreviateNames(paths)}, which git ignores and this checkout lacks; \`skep deploy --drop-file ${shellQuoted}\` removes ${paths.length === 1 ? "it" : "one"}`;
 }
+
+/** Names the files below `top` that their sender has deleted, to follow a verb. Undefined if there are only folders. */
+export function deletedFilesText(
+  { folder }: Checkout,
+  top: string,
+  deleted: readonly Entry[],
+): string | undefined {
+  const paths = deleted
+    .filter(({ type }) => type !== "folder")
+    .map(({ path }) => projectRelativePath(folder, join(top, path)));
+  if (paths.length === 0) return undefined;
+  return `${abbreviateNames(paths)}, which this checkout sent and has deleted`;
+}

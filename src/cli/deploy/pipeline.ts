@@ -149,6 +149,7 @@ async function runSteps(context: DeployContext): Promise<void> {
     guard,
     mountsMissingVolume,
   });
+  if (!flags.dryRun) checkoutDeploy.sentFiles?.save();
   await awaitOutcome(context, created, planned, built);
 }
 
@@ -182,7 +183,7 @@ async function readInputs({ session, flags, project, named, overrides }: DeployC
   if (!flags.quiet && !releases.some(({ State }) => State === "deployed"))
     await printCluster(session, stack);
   const parallelMax = Number(compose.setting("COMPOSE_PARALLEL_LIMIT") ?? 0);
-  const checkoutDeploy = beginCheckoutDeploy(folder, Place, releases, preview, flags.dropFile);
+  const checkoutDeploy = beginCheckoutDeploy(project, Place, releases, preview, flags.dropFile);
   const [withMounts, files] = await Promise.all([
     convertProjectMounts(session, stack, model, { ...flags, checkoutDeploy }),
     BuildFiles.open(session, stack, checkoutDeploy),

@@ -173,7 +173,7 @@ async function planTool(
   const state = await readState(session, stack);
   const isTool = ({ name }: { readonly name: string }) => name === dnsSafeKey(stack, key);
   const checkoutDeploy = beginCheckoutDeploy(
-    project.folder,
+    project,
     await identifyProjectFolder(project.folder),
     await listReleases(session, stack),
     preview,

@@ -89,7 +89,8 @@ export async function convertProjectMounts(
     const report = pathReport(placed, placement.nodePath ?? "", nodeContext);
     if (report?.refusal) throw invalidArgument(`${prefix}: ${report.refusal}`);
     print(report ? `${prefix}: ${report.text}` : placementLine(placement));
-    if (placement.note) print(`${prefix}: ${placement.note}`);
+    for (const note of [placement.note, ...(placement.notes ?? [])])
+      if (note) print(`${prefix}: ${note}`);
     for (const warning of [placement.warning, report?.warning])
       if (warning) session.warn(`${prefix}: ${warning}`);
   }

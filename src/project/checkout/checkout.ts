@@ -18,6 +18,8 @@ export interface Checkout {
   wouldIgnore(paths: readonly string[]): ReadonlySet<string>;
   /** Whether the user has asked the cluster to discard the files that it stores for this path. */
   isDropped(path: string): boolean;
+  /** Whether this very working copy had the path in an earlier deploy, and has deleted it since. */
+  hasDeleted(path: string): boolean;
 }
 
 /** The name of the checkout that deployed a release (one numbered deploy). A release may have only the folder. */

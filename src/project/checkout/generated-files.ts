@@ -1,6 +1,9 @@
 // Recognizes generated files by name. Git ignores them, as it does private files such as `.env`, but every checkout can
 // regenerate them.
 
+/** Where deploys keep their own records in a project. It is never uploaded. */
+export const cacheFolderName = ".skep_cache";
+
 /** Matches caches, logs and temporary files that editors, interpreters and test runs leave behind. */
 export function isToolLeftover(name: string): boolean {
   return /^(__pycache__|coverage|\.(DS_Store|idea|vscode|tox|cache|turbo|gradle|terraform|\w+_cache))$|\.(pyc|log|sw[op])$|~$/.test(

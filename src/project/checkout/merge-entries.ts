@@ -13,6 +13,10 @@ export interface MergedEntries {
   readonly entries: readonly Entry[];
   /** The entries that the checkout lacks, retained from the stored archive. */
   readonly retained: readonly Entry[];
+  /** The stored entries that are left out because their sender has deleted them. */
+  readonly deleted: readonly Entry[];
+  /** The stored entries that are left out because the user has dropped them. */
+  readonly dropped: readonly Entry[];
   /** The stored entries of other checkouts' private files that this merge overwrites. */
   readonly replaced: readonly Entry[];
   /** Whether nothing relevant has changed, so that the stored archive can be reused. */
@@ -44,6 +48,9 @@ export function mergeEntries(
   const withoutLeftovers = (candidates: readonly Entry[]) =>
     candidates.filter(({ path, isLocal }) => !isLocal || !path.split("/").some(isToolLeftover));
   const paths = new Set(entries.map(({ path }) => path));
+  const leftOut = [...storedByPath.values()].filter(({ path }) => !paths.has(path));
+  const dropped = leftOut.filter(({ path }) => !notDropped.has(path));
+  const deleted = leftOut.filter((entry) => isDeletedBySender(checkout, root, entry));
   const replaced = withoutLeftovers(localEntries).flatMap(({ path, isLocal, content }) => {
     const previous = notDropped.get(path);
     const isFromOtherCheckout =
@@ -54,12 +61,18 @@ export function mergeEntries(
   const isStillPresent = ({ path, type }: Entry) =>
     paths.has(path) || (checkout.hasGit && type === "folder" && notDropped.has(path));
   const isUnchanged =
+    [...deleted, ...dropped].every(({ type }) => type === "folder") &&
     withoutLeftovers(stored).every(isStillPresent) &&
     withoutLeftovers(entries).every((entry) => isSameEntry(entry, storedByPath.get(entry.path)));
-  return { entries, retained, replaced, isUnchanged };
+  return { entries, retained, deleted, dropped, replaced, isUnchanged };
 }
 
-/** Returns the private `stored` entries that the checkout lacks, together with their parent folders. */
+/** Whether this checkout sent the stored entry, and has deleted it since. */
+export function isDeletedBySender(checkout: Checkout, root: string, entry: Entry): boolean {
+  return isSender(checkout, entry.sender ?? "") && checkout.hasDeleted(join(root, entry.path));
+}
+
+/** Returns the private `stored` entries that the checkout merely lacks, together with their parent folders. */
 export function missingPrivateEntries(
   checkout: Checkout,
   root: string,
@@ -83,7 +96,9 @@ export function missingPrivateEntries(
   const gitQueryPath = ({ path, type }: Entry) => join(root, path) + (type === "folder" ? "/" : "");
   // A file that was stored as tracked counts as private too, if git would ignore it now.
   const ignored = checkout.wouldIgnore(absent.filter(({ isLocal }) => !isLocal).map(gitQueryPath));
-  const missing = absent.filter((entry) => entry.isLocal || ignored.has(gitQueryPath(entry)));
+  const missing = absent
+    .filter((entry) => entry.isLocal || ignored.has(gitQueryPath(entry)))
+    .filter((entry) => !isDeletedBySender(checkout, root, entry));
   const needed = new Set(missing.flatMap(({ path }) => [path, ...parentsOf(path)]));
   return absent
     .filter(({ path }) => needed.has(path))

@@ -14,6 +14,7 @@ import { basename, dirname, join, relative, resolve } from "node:path";
 import { bytesMax, type Entry, entriesMax } from "../../api/syntax/project-files/archive.ts";
 import { errnoCode, errorMessage } from "../../base/errors.ts";
 import { byText } from "../../base/lists.ts";
+import { cacheFolderName } from "../checkout/generated-files.ts";
 import { isNeverInGit, loadGitIgnored } from "../checkout/git-ignored.ts";
 import { isBelow, isWithin, projectRelativePath } from "../schema/project-paths.ts";
 import { type Disk, emptyScan, type Scan, type ScanOptions } from "./disk.ts";
@@ -204,7 +205,8 @@ class Scanner {
     const { excludeLocalData } = this.#options;
     try {
       const names = readdirSync(path).filter(
-        (name) => !neverSent.test(name) && !this.#isWithheld(join(path, name)),
+        (name) =>
+          !neverSent.test(name) && name !== cacheFolderName && !this.#isWithheld(join(path, name)),
       );
       return excludeLocalData && isDatabaseFolder(names) ? undefined : names.sort(byText);
     } catch (error) {

@@ -4,12 +4,17 @@ import { cpSync, mkdirSync, readdirSync } from "node:fs";
 import { userInfo } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
-import { entryLine, readArchive } from "../../../src/api/syntax/project-files/archive.ts";
+import {
+  type Entry,
+  entryLine,
+  readArchive,
+} from "../../../src/api/syntax/project-files/archive.ts";
 import {
   importFiles,
   type ProjectFiles,
   syncProjectFiles,
 } from "../../../src/platform/worker/project-files/sync-files.ts";
+import { withRemovedPaths } from "../../../src/project/checkout/removed-paths.ts";
 import { localDisk } from "../../../src/project/folders/local-disk.ts";
 import { pack } from "../../../src/project/folders/pack.ts";
 import { tempFolder } from "../../support/folders.ts";
@@ -56,13 +61,15 @@ describe("a volume with the files of a project", () => {
       read: () => readArchive(Readable.from([...data].map((byte) => Buffer.of(byte)))),
     };
   };
-  const archive = () => {
+  const archive = (change = (entries: readonly Entry[]) => entries) => {
     const path = join(top, "project");
     const disk = localDisk(path);
     return pack(
       { path, displayPath: "." },
-      disk.scan(path, { excludeLocalData: true, withIgnored: false, nestedVolumes: new Map() })
-        .entries,
+      change(
+        disk.scan(path, { excludeLocalData: true, withIgnored: false, nestedVolumes: new Map() })
+          .entries,
+      ),
       disk,
     ).data;
   };
@@ -109,6 +116,44 @@ describe("a volume with the files of a project", () => {
     sh("project", "rm pic; chmod 700 a");
     await deploy();
     assert.deepEqual([content(), sh("volume", "stat -c %a a")], ["a:1 d/b:1 pic:t", "700"]);
+  });
+
+  const ignored = (...removed: string[]) =>
+    filesOf(
+      archive((entries) =>
+        withRemovedPaths(
+          entries.map((entry) => ({ ...entry, isLocal: true })),
+          removed,
+          [],
+        ),
+      ),
+    );
+
+  for (const [name, before, after, removed, want] of [
+    ["keeps ignored files that an archive merely lacks", "", "", [], "a:1 d/b:1"],
+    ["removes the ignored files that an archive lists", "", "", ["d"], "a:1"],
+    ["keeps a listed file that a task has changed", "", "echo t >a", ["a", "d"], "a:t"],
+    ["keeps a task's file in a listed folder", "", "echo t >d/t", ["a", "d"], "d/t:t"],
+    ["keeps a listed file that a task wrote first", "echo 1 >a", "", [""], "a:1"],
+  ] as const) {
+    it(name, async () => {
+      sh("volume", before);
+      await lay(ignored());
+      sh("volume", after);
+      sh("project", "rm -r a d");
+      await lay(ignored(...removed));
+      assert.equal(content(), want);
+    });
+  }
+
+  it("sets a listed file aside if the ledger lacks its writer, and restores it in a rollback", async () => {
+    const former = ignored();
+    await lay(former);
+    sh(".", `sed -i 's/,"writer":"deploy"//g' volume/.skep-files; rm project/a`);
+    await lay(ignored("a"));
+    assert.deepEqual([content(), sh("aside", "cat a")], ["d/b:1", "1"]);
+    await lay(former);
+    assert.equal(content(), "a:1 d/b:1");
   });
 
   it("returns to the former files after a change that broke off", async () => {

@@ -163,6 +163,46 @@ describe("deploys from several checkouts", function () {
     assert.match(await bob.skep("stack diff shop 2", 2), /by hand after release 2, by root@/);
   });
 
+  it("removes an ignored file that its sender deletes, and no file that a checkout merely lacks", async () => {
+    const site = new DeployProject(cluster.first, "site", {
+      "compose.yaml": `services:
+  app:
+    build: .
+    command: [sleep, "9999"]
+    stop_signal: SIGKILL
+    volumes: [./www:/www:ro, ./www/tls.key:/www/tls.key:ro, ./data:/data]
+    deploy: { update_config: { monitor: 100ms } }`,
+      dockerfile: "FROM skep-test\nCOPY src /src\n",
+      ".gitignore": "*.sql\n*.key\n",
+      ...{ "www/index": "1", "data/index": "1", "src/index": "1", "www/tls.key": "k" },
+      ...{ "www/dump.sql": "w", "data/dump.sql": "d", "src/dump.sql": "s" },
+      ...{ "www/other.sql": "o", "data/edited.sql": "e" },
+    });
+    const env = ["CI=", binaries.skep, "-H", `unix://${cluster.first.socket}`];
+    const deploy = async () =>
+      (await runCommand("env", [...env, "deploy"], { cwd: site.folder, timeoutMs: 240_000 }))
+        .stdout;
+    const exec = (script: string) =>
+      skep(cluster.first, "service", "exec", "site_app", "sh", "-c", script);
+    const served = () => exec("cat /www/tls.key /www/*.sql /data/*.sql; find /src -name '*.sql'");
+    await sh(site, `git init -q; ${commit}`);
+    await deploy();
+    await exec("printf t > /data/edited.sql");
+    await sh(
+      site,
+      'test -z "$(git status --porcelain)"; rm */dump.sql data/edited.sql www/tls.key',
+    );
+    const output = await deploy();
+    assert.match(output, /mount \.\/www: removes \.\/www\/dump.sql, which this checkout sent/);
+    assert.match(output, /mount \.\/data: removes \.\/data\/dump.sql/);
+    assert.match(output, /builds no longer get \.\/src\/dump.sql/);
+    assert.equal(await served(), "kot");
+    await sh(site, "git clean -qfdx");
+    assert.match(await deploy(), /keeps \.\/www\/other.sql.*No changes/s);
+    await site.skep("rollback");
+    assert.equal(await served(), "kwodt/src/dump.sql\n");
+  });
+
   it("refuses a commit whose revert was deployed first, although that changed nothing", async () => {
     const file = (mode: string) => ({
       "compose.yaml": `x-skep-on-undo: refuse

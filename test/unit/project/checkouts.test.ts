@@ -40,6 +40,7 @@ describe("the files of a checkout and of the cluster", () => {
     },
     wouldIgnore: (paths) => new Set(paths.filter(isIgnored)),
     isDropped: (path) => path.endsWith("old.key"),
+    hasDeleted: (path) => path.includes("gone"),
   };
   // Each is PATH:CONTENT:MODE, and a folder has only its path.
   const entriesOf = (text: string) =>
@@ -69,6 +70,9 @@ describe("the files of a checkout and of the cluster", () => {
     ["a lacked key", "a:1 d d/key:1", "ann", "a:1", "same"],
     ["a lacked key beside a change", "a:1 d d/key:1:600", "bob", "a:2", "a:644 d:755 d/key:600"],
     ["a deleted file", "a:1 b:1", "ann", "a:1", "a:644"],
+    ["a key that its sender has deleted", "a:1 gone.key:1", "bob", "a:1", "a:644"],
+    ["a deleted copy of another's key", "a:1 gone.key:1", "ann", "a:1", "same"],
+    ["litter that its sender has deleted", "a:1 gone.pyc:1", "bob", "a:1", "a:644"],
     ["a dropped key", "a:1 old.key:1", "ann", "a:1", "a:644"],
     ["a file in place of the key's folder", "d d/key:1", "ann", "d:1", "d:644"],
     ["another umask", "a:1", "ann", "a:1:664", "same"],

@@ -20,6 +20,7 @@ const ann: Checkout = {
   isIgnored: () => false,
   wouldIgnore: () => new Set(),
   isDropped: () => false,
+  hasDeleted: () => false,
 };
 const [ignoring, noGit] = [{ isIgnored: () => true }, { hasGit: false }];
 const [file, secret] = [anEntry("f"), anEntry("f", { isLocal: true })];

@@ -33,9 +33,10 @@ export function entryLine({
   owner,
   isLocal,
   sender,
+  removed,
 }: Entry): Buffer {
   return Buffer.from(
-    `${JSON.stringify({ path, type, mode, size, content, owner, isLocal, sender })}\n`,
+    `${JSON.stringify({ path, type, mode, size, content, owner, isLocal, sender, removed })}\n`,
   );
 }
 
@@ -117,10 +118,13 @@ function parseEntry(line: string): Entry {
     field(owner, "uid"),
     field(owner, "gid"),
   ];
+  const removed = field(json, "removed") ?? [];
   const isValid =
     typeof path === "string" &&
     isEntryPath(path) &&
     typeof (field(json, "sender") ?? "") === "string" &&
+    Array.isArray(removed) &&
+    removed.every((item) => typeof item === "string") &&
     typeof field(json, "content") === "string" &&
     ["file", "folder", "link"].some((type) => type === field(json, "type")) &&
     numbers.every((value) => typeof value === "number" && Number.isInteger(value) && value >= 0);

@@ -11,7 +11,7 @@ export interface Entry {
   readonly owner?: Owner;
   /**
    * Set if git ignores the file, which may therefore exist in only one checkout (working copy) of the project. A deploy
-   * from a checkout that lacks the file does not delete it. Nor does a deploy overwrite a task's changes to the file.
+   * from a checkout that merely lacks the file does not delete it. Nor does a deploy overwrite a task's changes to it.
    */
   readonly isLocal?: true;
   /**
@@ -19,6 +19,11 @@ export interface Entry {
    * otherwise its custom mode or owner. Only clients read this field.
    */
   readonly sender?: string;
+  /**
+   * Only on the first entry: the paths at or below which ignored files were removed on purpose. A volume keeps all other
+   * ignored files that an archive lacks, because it may have their only copy.
+   */
+  readonly removed?: readonly string[];
 }
 
 export interface Owner {

@@ -12,7 +12,13 @@ import {
   withOpen,
 } from "./entry-files.ts";
 import { type Ledger, ledgerName, readLedger, writeLedger } from "./ledger.ts";
-import { hasChanged, nextSyncStep, type SyncStep } from "./next-sync-step.ts";
+import {
+  hasChanged,
+  nextRemovalStep,
+  nextSyncStep,
+  type SyncStep,
+  writerAfter,
+} from "./next-sync-step.ts";
 import type { SetAside } from "./set-aside.ts";
 import { type StagedEntry, withStagedEntries } from "./staged-entries.ts";
 
@@ -103,7 +109,10 @@ export async function syncProjectFiles(
       if (needed.length + removedPaths.size > 0) await invalidateVersions(root, ledger, subpath);
       await makeParents(root, subpath);
       try {
-        await removeDeletedPaths(root, ledger, removedPaths);
+        const listed = (stagedEntries[0]?.entry.removed ?? []).map((path) =>
+          pathOf(subpath, { path }),
+        );
+        await removeDeletedPaths(root, ledger, removedPaths, listed, policy.setAside);
         for (const staged of needed) {
           if (!(await syncEntry(location, ledger, staged, { ...policy, onlyAdds })))
             conflicts.push(staged.entry.path);
@@ -178,7 +187,10 @@ async function syncEntry(
       type,
       mode,
       content,
-      ...((isLocal || isWrittenByTask) && { isLocal: true }),
+      ...((isLocal || isWrittenByTask) && {
+        isLocal: true,
+        writer: writerAfter(step, staged.entry, lastSynced),
+      }),
     });
     return true;
   });
@@ -208,20 +220,30 @@ async function applyStep(
   await createEntry(hostPath, entry, [], owner);
 }
 
+// `listed` are the paths that the archive lists as removed on purpose.
 async function removeDeletedPaths(
   root: string,
   { laid }: Ledger,
   paths: ReadonlySet<string>,
+  listed: readonly string[],
+  setAside: SetAside,
 ): Promise<void> {
   // Longest paths first, so that a folder is emptied before it is removed.
   for (const path of [...paths].sort((a, b) => b.length - a.length)) {
+    const lastSynced = laid.get(path);
+    const isListed = listed.some((top) => path === top || isBelow(path, top));
+    if (lastSynced?.isLocal && !isListed) continue;
     await inRoot(root, path, async (hostPath) => {
       const existing = await inspectPath(hostPath);
-      if (nextSyncStep(undefined, laid.get(path), existing) !== "remove") return;
+      const step = lastSynced?.isLocal
+        ? nextRemovalStep(lastSynced, existing)
+        : nextSyncStep(undefined, lastSynced, existing);
+      if (step === "none") return;
+      if (step === "set aside") await setAside(hostPath, path);
       // A folder stays if tasks have put something into it.
       await (existing?.type === "folder" ? rmdir(hostPath).catch(() => {}) : unlink(hostPath));
     });
-    if (!laid.get(path)?.isLocal) laid.delete(path);
+    laid.delete(path);
   }
 }
 
@@ -235,7 +257,7 @@ async function hasContent(root: string, subpath: string): Promise<boolean | unde
   });
 }
 
-function pathOf(subpath: string, entry: Entry): string {
+function pathOf(subpath: string, entry: Pick<Entry, "path">): string {
   return [subpath, entry.path].filter(Boolean).join("/");
 }
 

@@ -1,6 +1,7 @@
 import type { Entry } from "../../../../src/api/syntax/project-files/archive.ts";
 import type { Checkout } from "../../../../src/project/checkout/checkout.ts";
 import { mergeEntries } from "../../../../src/project/checkout/merge-entries.ts";
+import { withRemovedPaths } from "../../../../src/project/checkout/removed-paths.ts";
 import { having, table } from "../../../support/tables.ts";
 import { aFolder, anEntry } from "./sample-folders.ts";
 
@@ -13,6 +14,7 @@ const checkout: Checkout = {
   isIgnored: (path) => path === "/p/key",
   wouldIgnore: (paths) => new Set(paths.filter((path) => ["/p/a/key", "/p/tmp/"].includes(path))),
   isDropped: () => false,
+  hasDeleted: () => false,
 };
 
 table(
@@ -41,5 +43,43 @@ table(
       [[anEntry("key", { mode: 0o600 })], [anEntry("key", { mode: 0o640 })]],
       having([{ mode: 0o640, sender: "bob" }]),
     ],
+  },
+);
+
+const sentBy = (sender: string) => ({ isLocal: true, sender }) as const;
+
+table(
+  "a folder that its sender has deleted",
+  (sender: string) => {
+    const stored = [aFolder("d", sentBy("ann")), anEntry("d/key", sentBy(sender))];
+    const { entries, deleted } = mergeEntries(
+      { ...checkout, hasDeleted: () => true },
+      "/p",
+      [],
+      stored,
+    );
+    return [entries, deleted].map((list) => list.map(({ path }) => path));
+  },
+  {
+    "goes with the sender's files": ["ann", [[], ["d", "d/key"]]],
+    "stays for a colleague's file": ["bob", [["d", "d/key"], []]],
+  },
+);
+
+const many = Array.from({ length: 2000 }, (_, index) => `file-${index}`);
+
+table(
+  "the paths that an archive lists as removed",
+  ([now, removed]: [string[], string[]]) =>
+    withRemovedPaths([aFolder("")], now, [aFolder("", { removed })])[0]?.removed,
+  {
+    "are absent if there are none": [[[], []], undefined],
+    "name only the top of a folder": [[["d", "d/a"], []], ["d"]],
+    "include the earlier ones": [
+      [["b"], ["a"]],
+      ["a", "b"],
+    ],
+    "lose the earlier ones first": [[["b"], many], ["b"]],
+    "become the whole mount if they do not fit": [[many, []], [""]],
   },
 );
