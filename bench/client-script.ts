@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../src/base/assert.ts";
-import { docker, nodeIdOf, nodesOf, tasksOf } from "../test/support/cluster/test-cluster.ts";
+import { docker, nodeIdOf, nodesOf, skep, tasksOf } from "../test/support/cluster/test-cluster.ts";
 import { type DaemonKind, TestDaemon } from "../test/support/cluster/test-daemon.ts";
 import type { TestHost } from "../test/support/cluster/test-hosts.ts";
 import { buildTestImage } from "../test/support/images/test-image.ts";
@@ -68,13 +68,17 @@ async function measure(
   return { ...formation, create, scale, nodeMemory, containerMemory, ...failures };
 }
 
-/** Creates a cluster of managers. Resolves with the seconds that `swarm init`, `swarm join` and all steps took. */
+/**
+ * Creates a cluster of managers. Resolves with the seconds that `swarm init`, `swarm join` and all steps took. Docker
+ * does not encrypt the traffic between nodes, so Skep's encryption is turned off before the joins, which is not timed.
+ */
 export async function makeCluster(
   first: TestDaemon,
   others: readonly TestDaemon[],
 ): Promise<Pick<Figures, "init" | "join" | "form">> {
-  const start = performance.now();
   const init = await timed(() => docker(first, "swarm", "init", "--advertise-addr", first.host.ip));
+  if (first.kind === "skepd") await skep(first, "swarm", "update", "--encrypted=false");
+  const start = performance.now();
   const token = (await docker(first, "swarm", "join-token", "-q", "manager")).trim();
   const joins: number[] = [];
   for (const daemon of others) {
@@ -91,7 +95,7 @@ export async function makeCluster(
     );
     return good.length === others.length + 1;
   });
-  return { init, join: mean(joins), form: (performance.now() - start) / 1000 };
+  return { init, join: mean(joins), form: init + (performance.now() - start) / 1000 };
 }
 
 async function loadImage(daemons: readonly TestDaemon[]): Promise<void> {

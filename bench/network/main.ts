@@ -52,6 +52,7 @@ const cluster = await TestCluster.create({
   workers: 1,
   images: [image],
   daemonArgs: [`--fast-path=${values["fast-path"]}`, "--dns=127.0.0.1"],
+  isPlain: true,
 });
 let dockerHosts: TestNetwork | undefined;
 for (const signal of ["SIGINT", "SIGTERM"] as const) {

@@ -1,7 +1,6 @@
 import { diskFaults } from "../api/syntax/disk-faults.ts";
 import type { Shortage } from "../gen/skep/Shortage.ts";
 import { workerImagePort } from "../model/defaults.ts";
-import { encryptionRemedy } from "../model/networks/unencrypted-traffic.ts";
 import type { NeighbourTable } from "../network/kernel/neighbour-limits.ts";
 import type { HostProblemData, HostReportData } from "../rest/backend/host-report.ts";
 import { type Ipv6OnlyHost, ipv6OnlyNote, ipv6OnlyProblems } from "./ipv6-only.ts";
@@ -35,8 +34,6 @@ export interface HostState {
   readonly firewallProblems: readonly Problem[];
   /** Why this node cannot use its encrypted networks. */
   readonly tunnelProblem?: Problem | undefined;
-  /** Says which networks of this node send clear text over public addresses. */
-  readonly clearTraffic?: string | undefined;
   /** Why this node's proxy cannot serve its routes. */
   readonly proxyProblems?: readonly Problem[] | undefined;
   /** Problems caused by a change of the host's address. */
@@ -72,6 +69,10 @@ const controllersNeeded: Readonly<Record<string, string>> = {
   memory: "Memory limits of containers have no effect.",
   cpu: "CPU limits of containers have no effect.",
   pids: "Containers may start any number of processes.",
+};
+const heldPortRemedies: Readonly<Record<string, string>> = {
+  "2377/tcp": "skep swarm init --listen-addr 0.0.0.0:2378",
+  "4789/udp": "skep swarm init --data-path-port 4790",
 };
 const diskRemedy =
   'find what fills the disk with "skep system df -v" and remove it, or run "skep system prune"';
@@ -111,19 +112,7 @@ const checks: Readonly<Record<string, (host: HostState) => readonly Problem[]>> 
           },
         ],
   firewall: ({ firewallProblems }) => firewallProblems,
-  encryption: ({ tunnelProblem, clearTraffic }) => [
-    ...(tunnelProblem === undefined ? [] : [tunnelProblem]),
-    ...(clearTraffic === undefined
-      ? []
-      : [
-          {
-            problem: clearTraffic,
-            effect:
-              "Others on the way can read and change it, also the requests that visitors have sent by HTTPS.",
-            remedy: encryptionRemedy,
-          },
-        ]),
-  ],
+  encryption: ({ tunnelProblem }) => (tunnelProblem === undefined ? [] : [tunnelProblem]),
   routes: ({ proxyProblems = [] }) => proxyProblems,
   addresses: ({ addressProblems = [], ipv6Only }) => [
     ...addressProblems,
@@ -134,9 +123,7 @@ const checks: Readonly<Record<string, (host: HostState) => readonly Problem[]>> 
     ...heldPorts.map((port) => ({
       problem: `port ${port} is held by another program`,
       effect: "This node cannot create a swarm with the default ports.",
-      remedy: port.endsWith("tcp")
-        ? "skep swarm init --listen-addr 0.0.0.0:2378"
-        : "skep swarm init --data-path-port 4790",
+      remedy: heldPortRemedies[port] ?? "start skepd with another --wireguard-port",
     })),
   ],
   neighbours: ({ neighbourTables = [] }) => neighbourTables.flatMap(neighbourProblems),

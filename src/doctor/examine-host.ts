@@ -37,7 +37,7 @@ export interface ExamineHostDeps {
   readonly swarm: SwarmStateData;
   readonly proxyProblems: readonly HostProblem[] | undefined;
   readonly addressProblems: readonly HostProblem[];
-  readonly clearTraffic: string | undefined;
+  readonly wireguardPort: number;
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -70,7 +70,7 @@ export async function examineHost(deps: ExamineHostDeps): Promise<HostReportData
     neighbourTables: await readNeighbourTables().catch(() => []),
     firewallProblems: host.firewall.problems(),
     tunnelProblem: host.overlay.tunnel.problem,
-    heldPorts: swarm.state === "inactive" ? await findPortsInUse() : [],
+    heldPorts: swarm.state === "inactive" ? await findPortsInUse(deps.wireguardPort) : [],
     shortages,
     nowMs: clock.now(),
     certificate: await certificateDates(certificateFile),
@@ -81,9 +81,9 @@ export async function examineHost(deps: ExamineHostDeps): Promise<HostReportData
   });
 }
 
-async function findPortsInUse(): Promise<string[]> {
+async function findPortsInUse(wireguardPort: number): Promise<string[]> {
   const usedPorts: string[] = [];
-  for (const [protocol, port] of defaultPorts) {
+  for (const [protocol, port] of [...defaultPorts, ["udp", wireguardPort] as const]) {
     const failure = await bindFailure(protocol, port, "0.0.0.0");
     if (failure === "EADDRINUSE") usedPorts.push(`${port}/${protocol}`);
   }

@@ -40,6 +40,11 @@ export const hostPrograms: readonly HostProgram[] = [
     effect:
       "Clients of a stopped container wait for a timeout instead of connecting to another one.",
   },
+  {
+    name: "wg",
+    package: "wireguard-tools",
+    effect: "This node cannot create or join an encrypted swarm, or use encrypted networks.",
+  },
   { name: "ps", package: "procps", effect: "Processes of containers cannot be listed." },
   {
     name: "rsync",
@@ -53,7 +58,6 @@ export const hostPrograms: readonly HostProgram[] = [
     'Containers with --init or "init: true" do not start.',
   ),
   ...optional("haproxy", ["haproxy"], "This node cannot serve routes."),
-  ...optional("wireguard-tools", ["wg"], "This node cannot use encrypted networks."),
   ...optional("zstd", ["zstd"], "Images and archives in zstd format cannot be unpacked."),
   ...optional("xz-utils", ["xz"], "Archives in xz format cannot be unpacked."),
   ...optional("bzip2", ["bzip2"], "Archives in bzip2 format cannot be unpacked."),

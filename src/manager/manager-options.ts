@@ -2,6 +2,7 @@ import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/log.ts";
 import type { Meter } from "../base/meter.ts";
 import type { Random } from "../base/random.ts";
+import type { CaServerDeps } from "../ca/issuing/ca-server.ts";
 import type { Node } from "../gen/skep/Node.ts";
 import type { RaftMember } from "../gen/skep/RaftMember.ts";
 import type { StateMachine } from "../raft/node/state-machine.ts";
@@ -40,7 +41,7 @@ export interface RaftParts {
   readonly oldSnapshots: () => number;
 }
 
-export interface ManagerDeps {
+export interface ManagerDeps extends Pick<CaServerDeps, "startJoinProbe"> {
   /** Starts the raft node and adds the Raft service to the server. */
   readonly startRaft: (parts: RaftParts) => Promise<RaftControl>;
   /** Stores the raft id that the leader assigned, before raft starts. */

@@ -30,7 +30,12 @@ export interface ServingParts extends CoreManager {
 /** Adds a manager's gRPC services to the daemon's server. Returns a function that removes them. */
 export function addManagerServices(
   parts: ServingParts,
-  { server, channels, epoch }: Pick<ManagerDeps, "server" | "channels" | "epoch">,
+  {
+    server,
+    channels,
+    epoch,
+    startJoinProbe,
+  }: Pick<ManagerDeps, "server" | "channels" | "epoch" | "startJoinProbe">,
 ): () => void {
   const { store, leaderUpdates, signer, leaderAddress, readBarrier, raft, clock, random } = parts;
   const added: string[] = [];
@@ -53,7 +58,8 @@ export function addManagerServices(
     epoch,
   };
   add("Dispatcher", dispatcherHandlers(dispatcher, leaderUpdates, parts.started), dispatcherRoles);
-  add("NodeCa", caHandlers({ state: createCaState(parts), signer, clock, random }), caRoles);
+  const state = createCaState(parts);
+  add("NodeCa", caHandlers({ state, signer, clock, random, startJoinProbe }), caRoles);
   const membership = raftMembershipHandlers({ raft, store, channels, random });
   add("RaftMembership", membership, raftMembershipRoles);
   const logs = { active: parts.logBroker, leaderAddress };

@@ -1,5 +1,6 @@
 import { collectorCaLabel, collectorLabel } from "../api/syntax/log-collector.ts";
 import {
+  defaultEncryptedLabel,
   defaultSendersLabel,
   encryptedLabel,
   sendersLabel,
@@ -22,8 +23,10 @@ export function withPreservedSettings(
   spec: ClusterSpec,
   before: ClusterSpec | null | undefined,
 ): ClusterSpec {
+  // Once a client has set the encryption, it is no longer a default.
+  const isEncryptionSet = spec.annotations?.labels[encryptedLabel] !== undefined;
   const preserved = Object.entries(before?.annotations?.labels ?? {}).filter(([key]) =>
-    preservedLabels.includes(key),
+    key === defaultEncryptedLabel ? !isEncryptionSet : preservedLabels.includes(key),
   );
   if (preserved.length === 0) return spec;
   const labels = { ...Object.fromEntries(preserved), ...spec.annotations?.labels };

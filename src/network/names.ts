@@ -48,6 +48,8 @@ export function hostNames(instance: string) {
     outboundTable: `skep_${tag}_outbound`,
     /** The nftables table that exempts VXLAN from connection tracking. */
     vxlanTable: `skep_${tag}_vxlan`,
+    /** Prefix of the nftables tables that exist while a joining node tests the WireGuard port. */
+    joinProbePrefix: `skep_${tag}_join`,
     /** The nftables tables that keep containers away from the nodes' VXLAN port. */
     isolationTable: `skep_${tag}_wall`,
     /** The nftables tables that check the sources of frames on the egress bridge, and on the bridges of local networks. */

@@ -3,6 +3,7 @@ import { portsOverlap } from "../api/syntax/port-addresses/port-uses.ts";
 import { throwCombined } from "../base/async/for-each-limited.ts";
 import { defined } from "../base/defined.ts";
 import type { OutboundLink } from "../network/ipv6-only/plan-outbound.ts";
+import { type HostNames, hostNames } from "../network/names.ts";
 import type { Listener } from "../network/ports/listeners.ts";
 import type { PortProtocol } from "../network/ports/port-protocol.ts";
 import { RepairTimer } from "../network/repair-timer.ts";
@@ -27,6 +28,7 @@ import type { Tunnel } from "./tunnel/tunnel.ts";
 /** Sets up the swarm's networks in this node's kernel. The state survives a restart of the daemon. */
 export class Overlay {
   readonly tunnel: Tunnel;
+  readonly names: HostNames;
   /** The folder where namespaces are mounted. */
   readonly folder: string;
   /** The addresses at which tasks reach their host; empty to use the egress bridge's address. */
@@ -68,6 +70,7 @@ export class Overlay {
       heldPortPollMs,
     );
     this.tunnel = this.#parts.tunnel;
+    this.names = hostNames(options.instance);
     this.folder = this.#parts.folder;
   }
 

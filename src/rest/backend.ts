@@ -56,6 +56,8 @@ export interface InitSwarmOptions {
   readonly availability: NodeAvailability;
   readonly forceNewCluster: boolean;
   readonly spec: ClusterSpec;
+  /** Called if the new swarm lacks a protection that is on by default. */
+  readonly onWarning?: (text: string) => void;
 }
 
 /** Options for joining a cluster. Empty strings mean the default. */

@@ -33,7 +33,12 @@ export const labelRows: readonly LabelRow[] = [
   ],
   ["skep.database", ["service", "container"], "true or false: whether it counts as a database"],
   ["skep.drain", ["node"], "set by node drain --stop-blocked"],
-  ["skep.encrypted", ["swarm"], "whether all overlay networks are encrypted"],
+  ["skep.encrypted", ["swarm"], "true or false: whether all overlay networks are encrypted"],
+  [
+    "skep.encrypted.default",
+    ["swarm"],
+    "set by Skep and not shown: skep.encrypted is a new swarm's default",
+  ],
   ["skep.folder", ["volume", "secret"], "set by Skep: the path in the project"],
   ["skep.folder.access", ["volume"], "set by Skep: the initial file mode and owner"],
   ["skep.folder.file", ["volume"], "set by Skep: the mount is one file"],

@@ -4,6 +4,8 @@ import type { Labels } from "./service-labels.ts";
 /** Labels of the swarm. */
 export const encryptedLabel = "skep.encrypted";
 export const encryptedIn = (labels?: Labels) => labels?.[encryptedLabel] ?? "false";
+/** Marks an `encryptedLabel` that `swarm init` has set by default. The API hides both, like `defaultSendersLabel`. */
+export const defaultEncryptedLabel = "skep.encrypted.default";
 export const sendersLabel = "skep.data-path-from";
 /**
  * The default for `sendersLabel`, set only by `swarm init`. The API hides it, because tools such as Ansible expect to
@@ -14,7 +16,18 @@ export const defaultSendersLabel = "skep.data-path-from.default";
 /** The value of a network's `encrypted` option when the encryption is inherited from the swarm-wide setting. */
 export const bySwarm = "swarm";
 
+/** The way out that a refused `swarm init` names. */
+export const plainInitCommand = "skep swarm init --encrypted=false";
+
 const sendersMax = 50;
+
+/** The labels of a swarm without those that Skep has set by default. */
+export function withoutDefaultLabels(labels: Labels): Record<string, string> {
+  const { [defaultSendersLabel]: _senders, [defaultEncryptedLabel]: mark, ...shown } = labels;
+  const { [encryptedLabel]: encrypted, ...others } = shown;
+  // A manager of the previous release keeps the mark when encryption is turned off.
+  return mark !== undefined && encrypted === "true" ? others : shown;
+}
 
 /** Whether a network's own options ask for encryption, whatever the swarm's setting is. */
 export function hasOwnEncryption(options: Readonly<Record<string, string>> | null = {}): boolean {

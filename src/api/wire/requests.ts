@@ -10,7 +10,7 @@ type Optional<T> = { readonly [K in keyof T]?: T[K] | undefined };
 type Membership = Record<"ListenAddr" | "AdvertiseAddr" | "DataPathAddr" | "Availability", string>;
 
 export type JoinJson = Optional<Membership> & { RemoteAddrs: string[]; JoinToken: string };
-export type InitJson = Optional<Membership & InitSettings> & { Spec: SwarmSpecJson };
+export type InitJson = Optional<Membership & InitSettings> & { Spec: Partial<SwarmSpecJson> };
 interface InitSettings {
   ForceNewCluster: boolean;
   DataPathPort: number;

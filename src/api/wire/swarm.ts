@@ -46,6 +46,8 @@ export interface SwarmJson extends ObjectJson {
   DataPathPort: number;
   /** Not part of Docker's API: who may send VXLAN packets. Absent if everybody may. */
   DataPathFrom?: string[];
+  /** Not part of Docker's API: set if the traffic of all overlay networks is encrypted. */
+  Encrypted?: boolean;
   JoinTokens: { Worker: string; Manager: string };
 }
 

@@ -6,6 +6,7 @@ import { outdatedText } from "../../base/version-skew.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { IssueNodeCertificateRequest } from "../../gen/skep/IssueNodeCertificateRequest.ts";
 import type { IssueNodeCertificateResponseInput } from "../../gen/skep/IssueNodeCertificateResponse.ts";
+import type { JoinProbe } from "../../gen/skep/JoinProbe.ts";
 import type { Node, NodeInput } from "../../gen/skep/Node.ts";
 import type { NodeCaHandlers } from "../../gen/skep/NodeCa.ts";
 import type { NodeCertificateInput } from "../../gen/skep/NodeCertificate.ts";
@@ -13,6 +14,7 @@ import type { NodeRole } from "../../gen/skep/NodeRole.ts";
 import { clusterSettingsOf, defaultVxlanPort } from "../../model/defaults.ts";
 import { baselineFeatures } from "../../model/features/baseline.ts";
 import { describeFeatures } from "../../model/features/features.ts";
+import { checkJoiningAddress } from "../../model/networks/default-encryption.ts";
 import { encryptsAll } from "../../model/networks/network-settings.ts";
 import type { ServiceHandlers } from "../../rpc/api.ts";
 import type { CallContext } from "../../rpc/call.ts";
@@ -41,14 +43,16 @@ export interface CaServerDeps {
   readonly signer: Pick<Signer, "sign">;
   readonly clock: Clock;
   readonly random: Random;
+  /** Starts to answer a joining node at this host's WireGuard port. Resolves with null if that is not possible. */
+  readonly startJoinProbe?: ((endpoint: string) => Promise<JoinProbe | null>) | undefined;
 }
 
 /** Anyone may call NodeCa, since a joining node has no certificate yet. */
-export const caRoles: Readonly<Record<"GetRootCaCertificate" | "IssueNodeCertificate", RoleRule>> =
-  {
-    GetRootCaCertificate: "anyone",
-    IssueNodeCertificate: "anyone",
-  };
+export const caRoles = {
+  GetRootCaCertificate: "anyone",
+  StartJoinProbe: "anyone",
+  IssueNodeCertificate: "anyone",
+} as const satisfies Record<string, RoleRule>;
 
 /**
  * The NodeCa service. A join token determines the role of a new node, for which a node object is created. A node with a
@@ -68,6 +72,11 @@ export function caHandlers(deps: CaServerDeps): ServiceHandlers<NodeCaHandlers> 
         ...(encryptsAll(cluster.spec) && { isEncrypted: true }),
       };
     },
+    async startJoinProbe({ token, endpoint }, context) {
+      await deps.state.ensureLeader();
+      checkToken(deps.state, limiter, token, context);
+      return { probe: (await deps.startJoinProbe?.(endpoint)) ?? null };
+    },
     async issueNodeCertificate(request, context) {
       // Also on a follower, because a leader of the previous release would accept the node.
       if (request.token !== "") checkNotOutdated(request, context);
@@ -85,12 +94,9 @@ async function join(
   request: IssueNodeCertificateRequest,
   context: CallContext,
 ): Promise<IssueNodeCertificateResponseInput> {
-  const host = checkRateLimit(limiter, context);
-  const role = roleOfToken(deps.state, request.token);
-  if (role === undefined) {
-    limiter.recordFailure(host);
-    throw invalidArgument(needsToken);
-  }
+  const role = checkToken(deps.state, limiter, request.token, context);
+  if (request.dataPathAddress)
+    checkJoiningAddress(deps.state.cluster()?.spec ?? null, request.dataPathAddress);
   if (role === "MANAGER") checkNewManager(deps.state.cluster(), request);
   const nodeId = newId(deps.random);
   const { response, certificate } = await issue(deps, request.csr, nodeId, role);
@@ -103,6 +109,20 @@ async function join(
     certificate,
   });
   return response;
+}
+
+/** Returns the role that the join token grants. */
+function checkToken(
+  state: CaState,
+  limiter: AttemptLimiter,
+  token: string,
+  context: CallContext,
+): NodeRole {
+  const host = checkRateLimit(limiter, context);
+  const role = roleOfToken(state, token);
+  if (role !== undefined) return role;
+  limiter.recordFailure(host);
+  throw invalidArgument(needsToken);
 }
 
 // A joining node states no version, but only the previous release and later ones have all features of the baseline.

@@ -4,7 +4,10 @@ import { ClusterError, failedPrecondition, isClusterError } from "../../base/err
 import type { GetRootCaCertificateResponse } from "../../gen/skep/GetRootCaCertificateResponse.ts";
 import type { IssueNodeCertificateRequestInput } from "../../gen/skep/IssueNodeCertificateRequest.ts";
 import type { IssueNodeCertificateResponse } from "../../gen/skep/IssueNodeCertificateResponse.ts";
+import type { JoinProbe } from "../../gen/skep/JoinProbe.ts";
 import type { NodeAvailability } from "../../gen/skep/NodeAvailability.ts";
+import type { StartJoinProbeRequest } from "../../gen/skep/StartJoinProbeRequest.ts";
+import type { StartJoinProbeResponse } from "../../gen/skep/StartJoinProbeResponse.ts";
 import { featureNames } from "../../model/features/features.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
@@ -46,6 +49,14 @@ async function fetchRootCa(
   return { ...response, rootPem };
 }
 
+/** A joining node's end of the WireGuard tunnel. Its checks throw to stop joining, before the node is created. */
+export interface JoiningTunnel {
+  /** "ip:port" */
+  readonly endpoint: string;
+  checkHost(): Promise<void>;
+  checkPath(probe: JoinProbe): Promise<void>;
+}
+
 export interface JoinRequest {
   /** The host:port of any manager. */
   readonly address: string;
@@ -62,8 +73,10 @@ export interface JoinRequest {
    * may throw to stop joining.
    */
   readonly checkVxlanPort?: (port: number) => Promise<void>;
-  /** Called before that if the cluster encrypts all its networks. It may throw too. */
-  readonly checkEncryption?: () => Promise<void>;
+  /** The address from which this node would send the traffic of overlay networks. */
+  readonly dataPathAddress?: string;
+  /** Used if the cluster encrypts all its networks. */
+  readonly tunnel?: JoiningTunnel;
   /** Called with the address of each manager before it is asked for a certificate. It may throw too. */
   readonly checkManager?: (address: string) => Promise<void>;
 }
@@ -78,7 +91,8 @@ export async function joinCluster(
 ): Promise<TlsIdentity> {
   const token = parseJoinToken(request.token);
   const { rootPem, vxlanPort, isEncrypted } = await fetchRootCa(request.address, token, deps.clock);
-  if (isEncrypted) await request.checkEncryption?.();
+  const tunnel = isEncrypted ? request.tunnel : undefined;
+  await tunnel?.checkHost();
   await request.checkVxlanPort?.(vxlanPort);
   const { privateKeyPem, csrPem } = createKeyAndCsr();
   const input = {
@@ -87,8 +101,10 @@ export async function joinCluster(
     availability: request.availability,
     managerObstacle: request.managerObstacle ?? "",
     features: { names: [...featureNames] },
+    dataPathAddress: request.dataPathAddress ?? "",
   };
   const response = await callLeader([request.address], async (address) => {
+    if (tunnel) await probeTunnel(tunnel, { address, rootPem, token: input.token }, deps.clock);
     await request.checkManager?.(address);
     return await callNodeCa<IssueNodeCertificateRequestInput, IssueNodeCertificateResponse>(
       address,
@@ -134,6 +150,25 @@ export async function renewCertificate(
     );
   }
   return identityOf(response, privateKeyPem, clock);
+}
+
+async function probeTunnel(
+  tunnel: JoiningTunnel,
+  { address, rootPem, token }: Readonly<Record<"address" | "rootPem" | "token", string>>,
+  clock: Pick<Clock, "now">,
+): Promise<void> {
+  const { probe } = await callNodeCa<StartJoinProbeRequest, StartJoinProbeResponse>(
+    address,
+    { kind: "root", rootPem },
+    "StartJoinProbe",
+    { token, endpoint: tunnel.endpoint },
+    clock.now() + callTimeoutMs,
+  ).catch((error: unknown) => {
+    // A manager of the previous release answers no probes.
+    if (isClusterError(error, "UNIMPLEMENTED")) return { probe: null };
+    throw error;
+  });
+  if (probe) await tunnel.checkPath(probe);
 }
 
 /** Calls each address in turn until one succeeds. When a manager names the leader, that is called next. */

@@ -21,7 +21,7 @@ export type Trust =
 export async function callNodeCa<Request, Response>(
   address: string,
   trust: Trust,
-  method: "GetRootCaCertificate" | "IssueNodeCertificate",
+  method: "GetRootCaCertificate" | "StartJoinProbe" | "IssueNodeCertificate",
   request: Request,
   deadlineMs: number,
 ): Promise<Response> {

@@ -80,7 +80,7 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
     .option("--data-path-addr <address>", dataPathHelp)
     .option("--data-path-port <port>", "UDP port for the traffic between containers (default 4789)")
     .option("--data-path-from <senders>", `${sendersHelp} (default nodes)`)
-    .option("--encrypted [true|false]", encryptedHelp)
+    .option("--encrypted [true|false]", `${encryptedHelp} (default true)`)
     .option("--default-addr-pool <cidr>", "address pool for the subnets of new networks", collect)
     .option("--default-addr-pool-mask-length <n>", "prefix length of each subnet (default 24)")
     .option("--availability <word>", "availability of the node: active, pause or drain", "active")

@@ -98,7 +98,7 @@ export async function addNodes(
         prepareHost(session, installer, host, target, packages),
       );
       const initHosts = swarmClient === undefined ? newHosts.slice(0, 1) : [];
-      await forEachHost(session, initHosts, (host) => initSwarm(host, flags.encrypted ?? true));
+      await forEachHost(session, initHosts, (host) => initSwarm(session, host, flags.encrypted));
       const contextName = flags.name ?? known.unreachable?.context;
       const context = known.client
         ? known.client.endpoint.context
@@ -171,8 +171,8 @@ async function awaitPendingJoins(
 }
 
 async function warnOfEncryption(session: Session, wantsEncryption: boolean): Promise<void> {
-  const { Spec } = await callWithTimeout(session.client.swarm.inspect);
-  if ((encryptedIn(Spec.Labels) === "true") === wantsEncryption) return;
+  const { Spec, Encrypted } = await callWithTimeout(session.client.swarm.inspect);
+  if ((Encrypted ?? encryptedIn(Spec.Labels) === "true") === wantsEncryption) return;
   const change = `skep swarm update --encrypted=${wantsEncryption}`;
   session.warn(
     `the swarm exists already, and keeps its encryption as it is; "${change}" changes that`,

@@ -1,3 +1,4 @@
+import { encryptedLabel, plainInitCommand } from "../../api/syntax/network-settings.ts";
 import { sshIn, sshLabel } from "../../api/syntax/ssh-label.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
 import { errorMessage } from "../../base/errors.ts";
@@ -13,12 +14,20 @@ import { isNodeHealthy } from "./upgrade-order.ts";
 
 const readyMsMax = 120_000;
 
-/** Makes a swarm with the host as its first manager. */
-export async function initSwarm(host: NewHost, isEncrypted: boolean): Promise<void> {
-  const { ListenAddr, AdvertiseAddr } = addressesOf(host);
-  const flags = `--listen-addr ${ListenAddr} --advertise-addr '${AdvertiseAddr}' ${isEncrypted ? "--encrypted" : ""}`;
-  // Discard the output, which contains a join token.
-  await host.remote.run(`skep --host unix://${host.remote.socket} swarm init ${flags} >/dev/null`);
+/** Makes a swarm with the host as its first manager. Without `isEncrypted`, the daemon's default applies. */
+export async function initSwarm(
+  session: Session,
+  host: NewHost,
+  isEncrypted: boolean | undefined,
+): Promise<void> {
+  const Labels = isEncrypted === undefined ? {} : { [encryptedLabel]: String(isEncrypted) };
+  const onWarning = (text: string): void => session.warn(`${host.name}: ${text}`);
+  await host.remote.client.swarm
+    .init({ ...addressesOf(host), Spec: { Labels } }, { onWarning })
+    .catch((cause: unknown) => {
+      const text = errorMessage(cause).replace(plainInitCommand, "skep node add --no-encrypted");
+      throw new Error(text, { cause });
+    });
 }
 
 /** Joins the host to the swarm. Uses the API, so that the token does not appear in the host's process list. */

@@ -24,7 +24,6 @@ import { linkStatusOf } from "../cluster/link-status.ts";
 import { nodeContainers } from "../containers/node-containers.ts";
 import type { HostParts } from "../host-parts.ts";
 import { assignedNetwork } from "../networks/assigned-networks.ts";
-import { clearTrafficOf } from "../networks/cluster-traffic.ts";
 import { nodeInfo, versionData } from "../node-info.ts";
 import { type DiskDeps, openDisk } from "../open-disk.ts";
 import { NodeRepository } from "../repository/node-repository.ts";
@@ -133,7 +132,7 @@ function createLocalNode(deps: BackendDeps): Omit<LocalNode, "runDiskCommand"> {
         swarm: swarm.state(),
         proxyProblems: worker()?.platform?.edge.proxy.problems,
         addressProblems: addressProblemsOf(swarm.member()),
-        clearTraffic: clearTrafficOf(swarm.member()),
+        wireguardPort: config.wireguardPort,
         dataRoot: config.dataRoot,
         execRoot: config.execRoot,
         unappliedOptions: config.unapplied.flatMap(({ text, affectsSecurity }) =>

@@ -1,14 +1,13 @@
-import { failedPrecondition } from "../../base/errors.ts";
 import { KeyFile } from "../../ca/node/key-file.ts";
 import { createInitialCluster, type NewCluster } from "../../manager/cluster-init.ts";
 import type { ReadBackup } from "../../manager/recovery/backup.ts";
-import { encryptsAll } from "../../model/networks/network-settings.ts";
 import { validateAddressPools, validateClusterSpec } from "../../model/validate/cluster.ts";
 import type { InitSwarmOptions, JoinSwarmOptions } from "../../rest/backend.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
 import type { ChosenAddresses } from "../config/addresses.ts";
 import { checkManagerPorts } from "../config/needed-ports.ts";
 import type { MemberState } from "../state/member-file.ts";
+import { joiningTunnel, withEncryptionDecided } from "./first-encryption.ts";
 import type { JoinWork } from "./join-attempt.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
 import { requestMembership, withSwarmPort } from "./request-membership.ts";
@@ -33,10 +32,16 @@ export async function prepareInit(
   validateAddressPools(options.addressPools, options.subnetSize);
   validateClusterSpec(options.spec);
   await checkManagerPorts(addresses.listenAddress, options.dataPathPort);
-  if (encryptsAll(options.spec)) await checkCanEncrypt(deps);
+  const spec = await withEncryptionDecided(options, addresses, deps);
   const routes = await deps.host.overlay.readHostRoutes();
   const bootstrap = createInitialCluster(
-    { ...options, address: addresses.advertiseAddress, vxlanPort: options.dataPathPort, routes },
+    {
+      ...options,
+      spec,
+      address: addresses.advertiseAddress,
+      vxlanPort: options.dataPathPort,
+      routes,
+    },
     { random: deps.random, nowMs: deps.clock.now() },
   );
   const { identity, raftId } = bootstrap;
@@ -81,12 +86,13 @@ export async function prepareJoin(
   deps: NodeRunnerDeps,
 ): Promise<FirstStart> {
   const { stateDir, clock, random } = deps;
-  const { listenAddress } = addresses;
+  const { listenAddress, dataPathAddress } = addresses;
+  const tunnel = joiningTunnel(dataPathAddress, deps);
   // Refresh the host's routes now, because a network may be created before the next periodic repair reads them.
   await deps.host.overlay.readHostRoutes();
   const { identity, vxlanPort } = await requestMembership(
     options,
-    { clock, random, listenAddress, checkEncryption: () => checkCanEncrypt(deps) },
+    { clock, random, listenAddress, dataPathAddress, tunnel },
     work,
   );
   const state: MemberState = {
@@ -99,11 +105,4 @@ export async function prepareJoin(
     managers: options.remoteAddresses.map(withSwarmPort),
   };
   return { state, identity, save: () => new KeyFile(stateDir.certificates).save(identity) };
-}
-
-async function checkCanEncrypt({ host, config }: NodeRunnerDeps): Promise<void> {
-  const blocker = await host.overlay.tunnel.findBlocker(config.wireguardPort);
-  if (blocker === "") return;
-  const text = `the nodes of an encrypted swarm need WireGuard, but on this host ${blocker}`;
-  throw failedPrecondition(text);
 }

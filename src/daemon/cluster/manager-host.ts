@@ -56,7 +56,7 @@ export interface ManagerHostOptions {
 }
 
 export interface ManagerHostDeps
-  extends Pick<ManagerDeps, "channels" | "managers" | "stopping" | "onRaftId">,
+  extends Pick<ManagerDeps, "channels" | "managers" | "stopping" | "onRaftId" | "startJoinProbe">,
     Pick<
       NodeRunnerDeps,
       "managerPlatform" | "onRaftFailed" | "clock" | "random" | "log" | "meter"

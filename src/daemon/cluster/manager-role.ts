@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
 import type { NewCluster } from "../../manager/cluster-init.ts";
+import { JoinProbes } from "../../overlay/probes/join-probe.ts";
 import type { NodeWorker } from "../../platform/worker/node-platform.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { lostAddresses } from "../config/address-origins.ts";
@@ -88,6 +89,11 @@ export class ManagerRole {
   async #startHost(bootstrap: NewCluster | undefined): Promise<void> {
     const { stateDir, vault, clock, random, log, meter } = this.#deps;
     const { isBeginning, takingOver } = this.#node.record.state;
+    const { config, host } = this.#deps;
+    const probes = new JoinProbes(
+      { port: config.wireguardPort, tablePrefix: host.overlay.names.joinProbePrefix },
+      { clock, random, log, stopping: this.#node.stopping },
+    );
     this.#host = await startManagerHost(
       {
         state: this.#node.record.state,
@@ -113,6 +119,7 @@ export class ManagerRole {
         random,
         log,
         meter,
+        startJoinProbe: (joiner) => probes.start(this.#node.record.state.dataPathAddress, joiner),
         onRaftId: (raftId) => this.#node.record.change({ raftId }),
         lostAddresses: () => lostAddresses(this.#node.record.state, networkInterfaces()),
         onLeader: (address) => this.#node.worker()?.followLeader(address),

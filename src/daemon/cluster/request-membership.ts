@@ -15,7 +15,7 @@ import { formatHostPort, splitHostPort } from "../../base/ip.ts";
 import type { Random } from "../../base/random.ts";
 import { outdatedText } from "../../base/version-skew.ts";
 import { parseJoinToken } from "../../ca/join-token.ts";
-import { joinCluster } from "../../ca/node/ca-client.ts";
+import { type JoiningTunnel, joinCluster } from "../../ca/node/ca-client.ts";
 import { defaultSwarmPort } from "../../model/defaults.ts";
 import type { JoinSwarmOptions } from "../../rest/backend.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
@@ -30,8 +30,8 @@ export interface MembershipDeps {
   readonly random: Random;
   /** The host:port at which this node would listen as a manager. */
   readonly listenAddress: string;
-  /** Throws if this host cannot be a node of an encrypted swarm. */
-  readonly checkEncryption: () => Promise<void>;
+  readonly dataPathAddress: string;
+  readonly tunnel: JoiningTunnel;
 }
 
 /**
@@ -60,7 +60,8 @@ export async function requestMembership(
         token,
         availability,
         managerObstacle,
-        checkEncryption: deps.checkEncryption,
+        dataPathAddress: deps.dataPathAddress,
+        tunnel: deps.tunnel,
         checkManager: (manager: string) => checkManagerRelease(manager, signal),
         checkVxlanPort: async (port: number) => {
           await checkVxlanPort(port);

@@ -112,7 +112,7 @@ export function addressWarnings(
       `this host does not have ${kind} ${ip}: other nodes reach it only if NAT or a router leads ${ports} there to this host. This host has ${list}`,
     ];
   };
-  const dataPathPort = "the data path port (4789/udp)";
+  const dataPathPort = "the data path port (51820/udp, or 4789/udp without encryption)";
   if (host === dataPathAddress) {
     return warningsFor("the advertised address", host, `${port}/tcp and ${dataPathPort}`);
   }

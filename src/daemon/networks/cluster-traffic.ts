@@ -5,7 +5,6 @@ import { byText } from "../../base/lists.ts";
 import type { NetworkAssignment } from "../../gen/skep/NetworkAssignment.ts";
 import { defaultSwarmPort, defaultVxlanPort } from "../../model/defaults.ts";
 import { asksForEncryption } from "../../model/networks/encrypted-network.ts";
-import { describeUnencryptedTraffic } from "../../model/networks/unencrypted-traffic.ts";
 import type { ClusterTraffic } from "../../network/firewall/expected-packets.ts";
 import type { DataPath } from "../../network/isolation/vxlan-rules.ts";
 import type { AssignmentSet } from "../../worker/agent/assignment-set.ts";
@@ -54,26 +53,6 @@ export function dataPathOf({ member, hasLeft }: SwarmView): DataPath | "none" | 
   const sources = [...sortedUniqueIps([...addresses, ...extraSources]), ...subnets];
   const vnis = guarded.map(({ vni }) => vni).sort((a, b) => a - b);
   return { vxlanPort, wireguardPort, nodes, senders: { sources, vnis } };
-}
-
-/** Says which networks of this node send clear text over public addresses, if any do. */
-export function clearTrafficOf(member: SwarmMember | undefined): string | undefined {
-  const assigned = member?.worker()?.assigned();
-  if (member === undefined || assigned === undefined) return undefined;
-  const { dataPathAddress: ownAddress } = member.state;
-  const addresses = new Set([ownAddress]);
-  const endpoints = [...assigned.endpoint.values()];
-  const crossNodeNetworks = unencryptedNetworks(assigned).filter(({ id }) => {
-    const members = endpoints.filter(({ networkId }) => networkId === id);
-    const hasTasks = members.some(({ taskId }) => taskId !== "");
-    if (!hasTasks) return false;
-    for (const { dataPathAddress } of members) addresses.add(dataPathAddress);
-    return members.some(({ dataPathAddress }) => dataPathAddress !== ownAddress);
-  });
-  return describeUnencryptedTraffic(
-    crossNodeNetworks.map(({ name }) => name),
-    addresses,
-  );
 }
 
 function unencryptedNetworks({ network }: AssignmentSet): NetworkAssignment[] {

@@ -6,18 +6,20 @@ import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { usesHostNetwork } from "../../model/networks/host-network.ts";
+import { encryptsAll } from "../../model/networks/network-settings.ts";
 import { hasAddressFor, isBound, portUseOf } from "../../model/networks/service-ports.ts";
 import { nameOf } from "../../model/object-name.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { isPendingDelete } from "../common/resolve.ts";
 
 /**
- * Throws INVALID_ARGUMENT when another service has published one of the ports. An ingress port is in use on every node,
+ * Throws INVALID_ARGUMENT when another service or the tunnel uses one of the ports. An ingress port is in use on every node,
  * so it conflicts with every other use. Conflicts between host-mode ports are resolved by the scheduler.
  */
 export function checkPublishedPorts(view: StoreView, spec: ServiceSpec, ownId: string): void {
   const requested = (spec.endpoint?.ports ?? []).filter((port) => port.publishedPort !== 0);
   if (requested.length === 0) return;
+  checkTunnelPorts(view, requested, view.get("service", ownId));
   for (const service of view.all("service")) {
     if (service.id === ownId || isPendingDelete(service)) continue;
     for (const usedPort of portsOf(service)) {
@@ -46,6 +48,29 @@ export function hostModeWarnings(spec: ServiceSpec | null): string[] {
   return [
     `the address ${bound.hostIp} of target port ${bound.targetPort} closes nothing on the host's network: let the program itself listen on that address only`,
   ];
+}
+
+// A published port would get the packets of the other nodes. A service may keep a port that it has already.
+function checkTunnelPorts(
+  view: StoreView,
+  requested: readonly PortConfig[],
+  service: Service | undefined,
+): void {
+  if (!encryptsAll(view.cluster()?.spec)) return;
+  const before = service ? portsOf(service) : [];
+  for (const { protocol, publishedPort, publishMode } of requested) {
+    if (protocol !== "UDP") continue;
+    if (before.some((port) => port.protocol === "UDP" && port.publishedPort === publishedPort))
+      continue;
+    const ports = [...view.all("node")].flatMap(
+      ({ description }) => description?.wireguardPort ?? [],
+    );
+    const isSpared = publishMode === "HOST" && ports.some((port) => port !== publishedPort);
+    if (isSpared || !ports.includes(publishedPort)) continue;
+    throw invalidArgument(
+      `port ${publishedPort}/udp carries the encrypted traffic between the nodes; publish another port, or start skepd with another --wireguard-port on each node`,
+    );
+  }
 }
 
 function portsOf(service: Service): readonly PortConfig[] {

@@ -15,6 +15,11 @@ export function encryptsAll(spec: Spec): boolean {
   return encryptedIn(spec?.annotations?.labels) === "true";
 }
 
+/** Whether somebody has decided for or against encryption. A swarm without a decision is not encrypted. */
+export function isEncryptionDecided(spec: Spec): boolean {
+  return spec?.annotations?.labels[encryptedLabel] !== undefined;
+}
+
 /** The subnets that may send VXLAN packets besides the nodes. Only an earlier version can have stored a malformed label. */
 export function sendersOf(spec: Spec): "any" | string[] {
   try {

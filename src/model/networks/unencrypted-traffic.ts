@@ -1,9 +1,12 @@
 import { isPrivateAddress } from "../../base/http/addresses.ts";
 import { fewNames } from "../../base/lists.ts";
 
-/** The advice that `skep doctor` and `skep status` give for unencrypted traffic. */
+/** How to encrypt a swarm that exists. */
 export const encryptionRemedy =
-  "install wireguard-tools and open 51820/udp on all nodes, then: skep swarm update --encrypted";
+  'install wireguard-tools and open 51820/udp on all nodes, then run "skep swarm update --encrypted"';
+
+/** The two ways to decide on the encryption of a swarm with public addresses. */
+export const encryptionChoice = `${encryptionRemedy}; or, to keep sending plain text, run "skep swarm update --encrypted=false"`;
 
 /**
  * Builds a warning that these networks send plaintext over public data path addresses. Undefined if there are no

@@ -10,10 +10,15 @@ const tunDevice = "/dev/net/tun";
 
 /** Checks everything, without creating a device on the host. */
 export async function checkHost(port: number): Promise<void> {
+  if (!(await hasKernelWireguard())) await checkWireguardGo();
   await checkWg();
   await checkPort(port);
-  const dryRunArgs = ["--net", "ip", "link", "add", "wg0", "type", "wireguard"];
-  if ((await tryIn(undefined, "unshare", dryRunArgs)).exitCode !== 0) await checkWireguardGo();
+}
+
+/** Tries to create a device in a temporary network namespace. */
+export async function hasKernelWireguard(): Promise<boolean> {
+  const args = ["--net", "ip", "link", "add", "wg0", "type", "wireguard"];
+  return (await tryIn(undefined, "unshare", args)).exitCode === 0;
 }
 
 export async function checkWg(): Promise<void> {
@@ -34,7 +39,7 @@ export async function checkWireguardGo(): Promise<void> {
   if (!(await isInstalled("wireguard-go"))) {
     throw new TunnelSetupError(
       "the kernel has no WireGuard, and wireguard-go is not installed",
-      "apt-get install wireguard-go",
+      "apt-get install wireguard-go wireguard-tools",
     );
   }
   try {

@@ -62,10 +62,12 @@ async function init(request: RestRequest, { backend }: RestContext): Promise<Rep
   if (backend.node.swarmState().state !== "inactive" && !forceNewCluster) {
     throw alreadyMemberError(backend);
   }
-  const nodeId = await swarmCall(backend.node.initSwarm(options));
+  const warnings: string[] = [];
+  const onWarning = (text: string) => void warnings.push(text);
+  const nodeId = await swarmCall(backend.node.initSwarm({ ...options, onWarning }));
   if (forceNewCluster && options.spec.encryption?.autoLockManagers)
     await clusterCall(turnOnAutolock(backend));
-  return okWithWarnings(nodeId, backend.node.swarmWarnings());
+  return okWithWarnings(nodeId, [...warnings, ...backend.node.swarmWarnings()]);
 }
 
 // --force-new-cluster keeps the stored settings, but clients tell the user that --autolock took effect, so apply it.

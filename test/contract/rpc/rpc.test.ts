@@ -56,6 +56,7 @@ describe("rpc over mutual TLS", () => {
     };
     const nodeCa: ServiceHandlers<NodeCaHandlers> = {
       getRootCaCertificate: async () => ({ certificate: Buffer.from(ca.rootPem) }),
+      startJoinProbe: async () => ({}),
       issueNodeCertificate: async () => ({}),
     };
     const raft: ServiceHandlers<RaftHandlers> = {
@@ -76,6 +77,7 @@ describe("rpc over mutual TLS", () => {
     server.add("Health", health, { Check: "worker" });
     server.add("NodeCa", nodeCa, {
       GetRootCaCertificate: "anyone",
+      StartJoinProbe: "anyone",
       IssueNodeCertificate: "anyone",
     });
     server.add("Raft", raft, { SendSnapshot: ["manager"] });

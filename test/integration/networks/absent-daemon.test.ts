@@ -19,7 +19,12 @@ describe("a task that starts while the daemon of the database's host is away", f
   let urls: string[];
 
   before(async () => {
-    cluster = await TestCluster.create({ managers: 1, workers: 1, images: [scriptImage] });
+    cluster = await TestCluster.create({
+      managers: 1,
+      workers: 1,
+      images: [scriptImage],
+      isPlain: true,
+    });
     worker = must(cluster.workers[0], "a worker");
     await skep(cluster.first, "network", "update", "--encrypted", "ingress");
     for (const [name, flags] of Object.entries(networks))

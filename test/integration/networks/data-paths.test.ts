@@ -26,7 +26,12 @@ describe("a node whose data path to another breaks", function () {
   const sockets: Socket[] = [];
 
   before(async () => {
-    cluster = await TestCluster.create({ managers: 1, workers: 1, images: [scriptImage] });
+    cluster = await TestCluster.create({
+      managers: 1,
+      workers: 1,
+      images: [scriptImage],
+      isPlain: true,
+    });
     [far, near] = [cluster.first, must(cluster.workers[0], "a worker")];
     await cluster.heartbeatEvery("60s");
     const id = (

@@ -46,7 +46,12 @@ describe("encrypted networks", function () {
   before(async () => {
     const trial = await tryCommand("unshare", "-n ip link add wg0 type wireguard".split(" "));
     hasKernelModule = trial.exitCode === 0;
-    cluster = await TestCluster.create({ managers: 1, workers: 1, images: [webImage("1")] });
+    cluster = await TestCluster.create({
+      managers: 1,
+      workers: 1,
+      images: [webImage("1")],
+      isPlain: true,
+    });
     worker = must(cluster.workers[0], "the worker");
     // Everything but the traffic with the manager is recorded until the hosts are destroyed.
     const record = `exec tcpdump -i eth0 --immediate-mode -U -w - not tcp port 2377 >${wireFile()}`;

@@ -137,7 +137,7 @@ COMMIT
     assert.deepEqual((await report()).Problems, []);
     await node.exec(["iptables", "-P", "INPUT", "DROP"]);
     const warned = async (): Promise<string> => (await daemon.docker("info")).stderr;
-    const ports = /iptables refuses 2377\/tcp.*iptables refuses 4789\/udp/s;
+    const ports = /iptables refuses 2377\/tcp.*iptables refuses 51820\/udp/s;
     await until("warnings of docker info", 10_000, async () => ports.test(await warned()));
     const { exitCode, stdout } = await daemon.skep("system", "doctor");
     assert.equal(exitCode, 1);

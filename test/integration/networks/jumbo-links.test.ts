@@ -23,6 +23,7 @@ describe("nodes whose links have an MTU of 9001", function () {
       workers: 1,
       images: [scriptImage],
       prepare: ({ host }) => setMtu(host, 9001),
+      isPlain: true,
     });
     [manager, worker] = [cluster.first, must(cluster.workers[0], "a worker")];
     await skep(manager, ..."network create --driver=overlay back".split(" "));

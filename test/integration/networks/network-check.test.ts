@@ -35,7 +35,12 @@ describe("skep network check", function () {
   };
 
   before(async () => {
-    cluster = await TestCluster.create({ managers: 1, workers: 1, images: [webImage("1")] });
+    cluster = await TestCluster.create({
+      managers: 1,
+      workers: 1,
+      images: [webImage("1")],
+      isPlain: true,
+    });
     worker = must(cluster.workers[0], "the worker");
     await createOverlay(cluster, "back");
     await createOverlay(cluster, "secure", { encrypted: "" });

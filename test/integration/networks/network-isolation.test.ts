@@ -42,7 +42,7 @@ describe("the isolation rules between stacks", function () {
     hosts = [isolationHost(manager), isolationHost(worker)];
     await worker.start();
     await docker(worker, "load", "-i", join(manager.host.stateDir, "image0.tar"));
-    const init = `swarm init --data-path-port ${vxlanPort} --dispatcher-heartbeat 60s`;
+    const init = `swarm init --encrypted=false --data-path-port ${vxlanPort} --dispatcher-heartbeat 60s`;
     const token = /SWMTKN\S+/.exec(await skep(manager, ...init.split(" ")))?.[0] ?? "";
     await docker(worker, "swarm", "join", "--token", token, `${manager.host.ip}:2377`);
     const sharedFlags = "--ipv6 --subnet fd00:98::/64";

@@ -37,7 +37,7 @@ describe("what the leader makes of a partial failure", function () {
     );
 
   before(async () => {
-    cluster = await TestCluster.create({ managers: 1, workers: 2, images: [image] });
+    cluster = await TestCluster.create({ managers: 1, workers: 2, images: [image], isPlain: true });
     worker = must(cluster.workers[1], "the second worker");
     await create("--name=web --mode=global -p8080:80");
     await cluster.converged("web", 3, { timeoutMs: 90_000 });

@@ -9,7 +9,7 @@ describe("a demotion just after another node's daemon has stopped", function () 
   let cluster: TestCluster;
 
   before(async () => {
-    cluster = await TestCluster.create({ managers: 2, workers: 1 });
+    cluster = await TestCluster.create({ managers: 2, workers: 1, isPlain: true });
   });
   after(() => cluster?.destroy());
 

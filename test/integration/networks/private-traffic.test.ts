@@ -115,6 +115,7 @@ describe("the traffic between nodes", function () {
       workers: 0,
       spares: 2,
       images: [webImage("1")],
+      isPlain: true,
     });
     manager = cluster.first;
     [worker, spare] = [must(cluster.spares[0], "a host"), must(cluster.spares[1], "another")];
@@ -132,16 +133,13 @@ describe("the traffic between nodes", function () {
 
   after(() => cluster?.destroy());
 
-  it("is named by status and the doctor while it crosses public addresses in the clear", async () => {
-    const text =
-      /networks ingress, shop_back is not encrypted.*203\.0\.113\.2.*swarm update --encrypted/;
-    assert.match(failed("status", await manager.skep("status")).replaceAll(/\s+/g, " "), text);
-    assert.match(await findings(worker), text);
+  it("is no problem on public addresses in the clear, if that was chosen", async () => {
+    assert.doesNotMatch((await problems()) + (await findings(worker)), /encrypt/);
   });
 
   it("comes only from nodes in a new swarm, also while a daemon restarts", async () => {
     const { Spec, DataPathFrom } = await getJson<SwarmJson>(manager, "/swarm");
-    assert.deepEqual([Spec.Labels, DataPathFrom], [{}, ["nodes"]]);
+    assert.deepEqual([Spec.Labels, DataPathFrom], [{ "skep.encrypted": "false" }, ["nodes"]]);
     assert.equal(await admitsStranger(), false);
     await worker.stop("SIGKILL");
     assert.equal(await admitsStranger(), false);
@@ -317,11 +315,11 @@ describe("the traffic between nodes", function () {
     await httpGet(spare.host, `http://${manager.host.ip}:8080/`);
   });
 
-  it("is encrypted from the start with init --encrypted, where a closed port shows before any service", async () => {
+  it("shows a port that is closed after the join, before any service needs it", async () => {
     await skep(worker, "swarm", "leave");
     await skep(spare, "swarm", "init", "--encrypted", "--advertise-addr", spare.host.ip);
-    await worker.host.exec(["nft", closePort]);
     await joinSwarm(worker, "worker", spare);
+    await worker.host.exec(["nft", closePort]);
     assert.deepEqual(await encrypted(spare), ["ingress"]);
     await until("the problem", waitMs, async () =>
       /carry nothing between node h. and h. \(51820\/udp\)/.test(await problems(spare)),

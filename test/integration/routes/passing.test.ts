@@ -30,7 +30,12 @@ describe("a proxy that cannot serve a request itself", function () {
     );
 
   before(async () => {
-    cluster = await TestCluster.create({ managers: 1, workers: 2, images: [siteImage] });
+    cluster = await TestCluster.create({
+      managers: 1,
+      workers: 2,
+      images: [siteImage],
+      isPlain: true,
+    });
     [edge, home] = [must(cluster.workers[0], "a worker"), must(cluster.workers[1], "another")];
     outside = await cluster.network.addHost();
     client = new SiteClient(outside, edge);

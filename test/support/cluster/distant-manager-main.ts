@@ -1,5 +1,6 @@
 import { runCommand } from "../../../src/base/command.ts";
 import { silentLogger } from "../../../src/base/log.ts";
+import { caRoles } from "../../../src/ca/issuing/ca-server.ts";
 import { callNodeCa } from "../../../src/ca/node/join-channel.ts";
 import type { NodeCaHandlers } from "../../../src/gen/skep/NodeCa.ts";
 import type { ServiceHandlers } from "../../../src/rpc/api.ts";
@@ -16,9 +17,10 @@ const identity = fixedIdentity(ca.identity("manager1", "manager"));
 const server = new RpcServer({ identity, log: silentLogger });
 const handlers: ServiceHandlers<NodeCaHandlers> = {
   getRootCaCertificate: async () => ({ certificate: Buffer.from("root") }),
+  startJoinProbe: async () => ({}),
   issueNodeCertificate: async () => ({}),
 };
-server.add("NodeCa", handlers, { GetRootCaCertificate: "anyone", IssueNodeCertificate: "anyone" });
+server.add("NodeCa", handlers, caRoles);
 const port = await server.listen("127.0.0.1:0");
 const input = `table ip distance {
   set seen { type inet_service; flags dynamic; }

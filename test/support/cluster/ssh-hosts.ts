@@ -42,8 +42,7 @@ export async function startSshHost(host: TestHost, home: string): Promise<HostSh
   const depends = /^Depends:(.*)/m.exec(control)?.[1]?.match(/(?<=^ |, )[\w+.-]+/g) ?? [];
   const script = join(projectRoot, "test/testdata/package/ssh-host.sh");
   const settings = [host.stateDir, host.name.replace(/^.*-/, ""), host.ip, host.cgroup, key];
-  const packages = new Set([...depends, "wireguard-tools"]);
-  const { pid } = host.spawn("unshare", ["-m", "-u", "sh", script, ...settings, ...packages], {
+  const { pid } = host.spawn("unshare", ["-m", "-u", "sh", script, ...settings, ...depends], {
     stdio: ["ignore", "ignore", "inherit"],
   });
   await until("sshd", 60_000, async () => (await host.exec(["ss", "-ltn"])).includes(":22 "));

@@ -24,6 +24,8 @@ export interface TestClusterOptions {
   readonly daemonArgs?: readonly string[];
   /** The build that all daemons begin with, if not today's. */
   readonly build?: string;
+  /** Turns off the encryption that a new swarm has by default, for tests of plain VXLAN. */
+  readonly isPlain?: boolean;
   /** Runs for each host before its daemon starts. */
   readonly prepare?: (daemon: TestDaemon) => Promise<void>;
 }
@@ -64,7 +66,7 @@ export class TestCluster {
       for (const daemon of cluster.daemons) await options.prepare?.(daemon);
       await Promise.all(cluster.daemons.map((daemon) => daemon.start()));
       await cluster.#loadImages(images);
-      if (managers > 0) await cluster.#join();
+      if (managers > 0) await cluster.#join(options.isPlain ? ["--encrypted=false"] : []);
     } catch (error) {
       await cluster.destroy();
       throw error;
@@ -173,9 +175,9 @@ export class TestCluster {
     }
   }
 
-  async #join(): Promise<void> {
+  async #join(initFlags: readonly string[]): Promise<void> {
     const { first } = this;
-    await skep(first, "swarm", "init", "--advertise-addr", first.host.ip);
+    await skep(first, "swarm", "init", "--advertise-addr", first.host.ip, ...initFlags);
     const { Manager, Worker } = (await getJson<SwarmJson>(first, "/swarm")).JoinTokens;
     for (const daemon of this.managers.slice(1)) await joinWith(Manager, daemon, first);
     await Promise.all(this.workers.map((daemon) => joinWith(Worker, daemon, first)));

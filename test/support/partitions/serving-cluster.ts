@@ -1,10 +1,11 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { encryptedLabel } from "../../../src/api/syntax/network-settings.ts";
 import type { NodeJson } from "../../../src/api/wire/node.ts";
 import type { ProblemJson, ProblemsJson } from "../../../src/api/wire/problem.ts";
 import type { SwarmJson } from "../../../src/api/wire/swarm.ts";
 import { must } from "../../../src/base/assert.ts";
 import { addressOf } from "../../../src/base/ip.ts";
-import { getJson, nodeIdOf, nodesOf, serviceOf, skep, tasksOf } from "../cluster/test-cluster.ts";
+import { getJson, nodeIdOf, nodesOf, serviceOf, tasksOf } from "../cluster/test-cluster.ts";
 import { type DaemonKind, TestDaemon } from "../cluster/test-daemon.ts";
 import { readText, type TestHost, type TestNetwork } from "../cluster/test-hosts.ts";
 import { buildTestImage } from "../images/test-image.ts";
@@ -77,7 +78,6 @@ export class ServingCluster {
       await post(daemon, "/images/load", archive);
     }
     await this.#join();
-    if (this.layout.isEncrypted) await skep(this.daemon(1), "swarm", "update", "--encrypted");
     await post(this.daemon(1), "/networks/create", { Name: "app", Driver: "overlay" });
     await this.#createOn([this.layout.dataOn], ["db", "job"]);
     await this.#createOn(this.layout.webOn, ["web"]);
@@ -139,7 +139,8 @@ export class ServingCluster {
       ListenAddr: "0.0.0.0:2377",
       AdvertiseAddr: host.ip,
     });
-    await post(first, "/swarm/init", addresses(first));
+    const Labels = { [encryptedLabel]: String(this.layout.isEncrypted ?? false) };
+    await post(first, "/swarm/init", { ...addresses(first), Spec: { Labels } });
     const { Manager, Worker } = (await getJson<SwarmJson>(first, "/swarm")).JoinTokens;
     for (const node of this.nodes.slice(1)) {
       await post(this.daemon(node), "/swarm/join", {

@@ -40,6 +40,7 @@ describe("the size of requests", () => {
         await released;
         return {};
       },
+      startJoinProbe: async () => ({}),
       async issueNodeCertificate() {
         handled += 1;
         return {};

@@ -1,4 +1,4 @@
-import { defaultSendersLabel } from "../../../api/syntax/network-settings.ts";
+import { withoutDefaultLabels } from "../../../api/syntax/network-settings.ts";
 import type { TlsInfoJson } from "../../../api/wire/node.ts";
 import type { ExternalCaJson, SwarmJson, SwarmSpecJson } from "../../../api/wire/swarm.ts";
 import type { CaConfig } from "../../../gen/skep/CaConfig.ts";
@@ -6,7 +6,7 @@ import type { Cluster } from "../../../gen/skep/Cluster.ts";
 import type { ClusterSpec } from "../../../gen/skep/ClusterSpec.ts";
 import type { ExternalCa } from "../../../gen/skep/ExternalCa.ts";
 import { clusterSettingsOf } from "../../../model/defaults.ts";
-import { sendersOf } from "../../../model/networks/network-settings.ts";
+import { encryptsAll, sendersOf } from "../../../model/networks/network-settings.ts";
 import {
   annotationsJson,
   driverJson,
@@ -38,6 +38,7 @@ export function clusterInfoJson(
     SubnetSize: networkDefaults?.subnetSize ?? 0,
     DataPathPort: networkDefaults?.vxlanPort ?? 0,
     ...(senders !== "any" && { DataPathFrom: ["nodes", ...senders] }),
+    ...(encryptsAll(cluster.spec) && { Encrypted: true }),
   };
 }
 
@@ -57,11 +58,9 @@ export function clusterSpecJson(spec: ClusterSpec | null): SwarmSpecJson {
   const annotations = annotationsJson(spec?.annotations ?? null);
   const settings = clusterSettingsOf({ spec });
   const raft = spec?.raft;
-  // This label is internal, so it is not shown.
-  const { [defaultSendersLabel]: _hidden, ...labels } = annotations.Labels;
   return {
     Name: annotations.Name === "" ? "default" : annotations.Name,
-    Labels: labels,
+    Labels: withoutDefaultLabels(annotations.Labels),
     Orchestration: { TaskHistoryRetentionLimit: settings.taskHistoryLimit },
     Raft: {
       SnapshotInterval: raft?.snapshotInterval || raftDefaults.snapshotInterval,

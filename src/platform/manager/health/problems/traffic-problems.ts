@@ -6,9 +6,10 @@ import { mayStillRun } from "../../../../model/may-still-run.ts";
 import { isHiddenByNat } from "../../../../model/networks/behind-nat.ts";
 import { isEncrypted } from "../../../../model/networks/encrypted-network.ts";
 import { isOverlay } from "../../../../model/networks/network-drivers.ts";
-import { encryptsAll } from "../../../../model/networks/network-settings.ts";
+import { encryptsAll, isEncryptionDecided } from "../../../../model/networks/network-settings.ts";
 import {
   describeUnencryptedTraffic,
+  encryptionChoice,
   encryptionRemedy,
   sortedNameList,
 } from "../../../../model/networks/unencrypted-traffic.ts";
@@ -38,19 +39,20 @@ export function tunnelProblems(view: StoreView): Problem[] {
   });
 }
 
-/** Reports unencrypted networks that cross public addresses, or that violate the cluster's encryption setting. */
+/** Reports unencrypted networks that violate the swarm's setting, or cross public addresses although nobody chose that. */
 export function clearTrafficProblems(view: StoreView): Problem[] {
   const plain = plainNetworks(view);
   if (plain.length === 0) return [];
+  const spec = view.cluster()?.spec;
   // An earlier version may have stored the setting without applying it.
-  if (encryptsAll(view.cluster()?.spec)) {
+  if (encryptsAll(spec)) {
     const text = `the swarm is set to be encrypted, but some networks are not: run "skep swarm update --encrypted" again for ${plain.map(nameOf).join(", ")}`;
     return [problemOf(swarmSubject, "clear-traffic", text)];
   }
+  if (isEncryptionDecided(spec)) return [];
   const addresses = [...view.all("node")].map((node) => node.description?.dataPathAddress ?? "");
-  const used = plain.filter((network) => isInUse(view, network));
-  const text = describeUnencryptedTraffic(used.map(nameOf), new Set(addresses));
-  return text ? [problemOf(swarmSubject, "clear-traffic", `${text}: ${encryptionRemedy}`)] : [];
+  const text = describeUnencryptedTraffic(plain.map(nameOf), new Set(addresses));
+  return text ? [problemOf(swarmSubject, "clear-traffic", `${text}; ${encryptionChoice}`)] : [];
 }
 
 /**

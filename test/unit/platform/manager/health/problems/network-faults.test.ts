@@ -2,7 +2,7 @@ import type { BrokenPathInput } from "../../../../../../src/gen/skep/BrokenPath.
 import type { ClusterInput } from "../../../../../../src/gen/skep/Cluster.ts";
 import type { NetworkInput } from "../../../../../../src/gen/skep/Network.ts";
 import type { Node } from "../../../../../../src/gen/skep/Node.ts";
-import type { Task, TaskInput } from "../../../../../../src/gen/skep/Task.ts";
+import type { Task } from "../../../../../../src/gen/skep/Task.ts";
 import { controlPathProblems } from "../../../../../../src/platform/manager/health/problems/control-path-problems.ts";
 import {
   nodeProblems,
@@ -39,19 +39,21 @@ table(
 );
 
 table(
-  "clear traffic of a container over public addresses",
-  ([attachment, network]: [TaskInput, NetworkInput?]) =>
+  "clear traffic over public addresses",
+  ([labels, network]: [Record<string, string>, NetworkInput?]) =>
     clearTrafficProblems(
       stateWith({
+        cluster: [aCluster({ spec: { annotations: { labels } } })],
         node: [1, 2].map((n) => aHost(n, { dataPathAddress: `203.0.113.${n}` })),
         network: [aNetwork(network)],
-        task: [aTask({ serviceId: "", networks: [{ networkId: "network1" }], ...attachment })],
       }),
     ),
   {
-    "is a problem": [[{}], says(/network backend is not encrypted/)],
-    "ends with the container": [[{ status: { state: "SHUTDOWN" } }], []],
-    "does not concern other networks": [[{ networks: [{ networkId: "other" }] }], []],
+    "is a problem, with both commands": [
+      [{}],
+      says(/network backend is not encrypted.*update --encrypted".*update --encrypted=false"/),
+    ],
+    "is none if it was chosen": [[{ "skep.encrypted": "false" }], []],
     "does not exist on a bridge": [[{}, { spec: { driver: { name: "bridge" } } }], []],
   },
 );
