@@ -3,7 +3,7 @@ import { must } from "../../src/base/assert.ts";
 import type { MachineNetwork } from "../support/machines/machines.ts";
 import { createStockMachines } from "../support/machines/stock-machines.ts";
 import { checkApparmor } from "./apparmor.ts";
-import { checkEncryption } from "./encryption.ts";
+import { checkDefaultEncryption, checkEncryption } from "./encryption.ts";
 import { checkEngine, checkLiftedLimits, checkUserRemap } from "./engine.ts";
 import { checkFastPath } from "./fast-path.ts";
 import { checkFirewalls } from "./firewalls.ts";
@@ -100,6 +100,7 @@ describe("Skep as it is installed on stock Debian 12 and 13", function () {
   });
 
   describe("after leaving the cluster", () => {
+    checkDefaultEncryption(theHosts);
     checkIpv6(theHosts);
     checkFloating(theHosts, "fd00:51::100");
   });

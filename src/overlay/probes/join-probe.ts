@@ -7,7 +7,6 @@ import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { formatHostPort, splitHostPort } from "../../base/ip.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
-import type { JoinProbe } from "../../gen/skep/JoinProbe.ts";
 import { nftApply } from "../../network/kernel/commands.ts";
 
 // Tests the path between the WireGuard ports of a joining node and the leader. Both send from these very ports, as
@@ -21,6 +20,13 @@ const pauseMs = 200;
 const rounds = { joiner: 25, leader: 50 };
 /** Further joins are refused until a probe has ended. */
 const probesMax = 256;
+
+/** What the leader tells the joining node. */
+export interface JoinProbe {
+  readonly id: Buffer;
+  /** "ip:port" of WireGuard on the leader. */
+  readonly endpoint: string;
+}
 
 /** The joining node's side. Resolves with whether datagrams pass in both directions. Its `port` must be free. */
 export async function reachesLeader(

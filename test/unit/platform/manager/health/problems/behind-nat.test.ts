@@ -48,7 +48,7 @@ describe("a worker behind NAT", () => {
   it("is a problem while a plain network is in use", async () => {
     assert.match(
       (await problemsOf(hidden)).join(),
-      /^node home is behind NAT.* 10.9.0.7.* 192.168.1.5.*backend.*skep swarm update --encrypted$/,
+      /^node home is behind NAT.* 10.9.0.7.* 192.168.1.5.*backend.*skep swarm update --encrypted"$/,
     );
   });
 
