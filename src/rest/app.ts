@@ -11,7 +11,7 @@ import { type Audit, serveWithAudit } from "./access/audit.ts";
 import type { Caller } from "./access/caller.ts";
 import { DeployRefusal } from "./access/deploy-refusal.ts";
 import { Gate, type RightSources } from "./access/gate.ts";
-import { redactStoredValues } from "./access/hide-values.ts";
+import { redactReply } from "./access/values/redact-reply.ts";
 import type { Backend } from "./backend.ts";
 import { DockerDeploys } from "./docker-deploys.ts";
 import { ExecRegistry } from "./exec-registry.ts";
@@ -168,7 +168,11 @@ export class RestApp {
     };
     const handle = async () => {
       const reply = withWarnings(await route.handler({ ...request, onJson }, context), warnings);
-      return await redactStoredValues(reply, route, context.identity?.Rights ?? [], this.#context);
+      return await redactReply(
+        reply,
+        { route, request, identity: context.identity },
+        this.#context,
+      );
     };
     if (route.cluster !== true) return handle();
     const refusal = notManagerError(this.#context.backend.node.swarmState());

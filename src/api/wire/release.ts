@@ -68,7 +68,7 @@ export interface ReleaseRequestJson extends ReleaseOptionsJson {
   readonly GitCommit?: string;
   readonly Place?: ProjectPlaceJson;
   readonly Files?: readonly string[];
-  /** The merged compose files. Read-only users can see this text. */
+  /** The merged compose files. */
   readonly Compose?: string;
 }
 
@@ -184,7 +184,7 @@ export interface ReleaseJson {
   readonly GitCommit: string;
   readonly Place?: ProjectPlaceJson;
   readonly Files: readonly string[];
-  /** Absent in brief responses. */
+  /** Absent in brief responses, and for readers. */
   readonly Compose?: string;
   /** For a rollback, the number of the release whose content this one has. */
   readonly RollbackTo?: number;

@@ -21,7 +21,7 @@ export interface RevisionJson {
   /** The names of the fields that differ from the revision before, if that is retained. */
   readonly Changes: readonly string[];
   readonly Image: string;
-  /** Only for users who may change the service, since it can hold values that Skep no longer knows to be secret. */
+  /** A manager of the previous release omits it for readers. */
   readonly Spec?: ServiceSpecJson;
 }
 

@@ -51,7 +51,7 @@ export function addAccessCommands(program: Command, open: OpenSession): void {
       session.print(`Created ca.pem, cert.pem and key.pem in ${resolve(out)}.`);
       session.print(`Give ${user} rights with "skep user add", or in the daemon's --access-file.`);
       session.print(
-        "A daemon without that option gives all rights to the names that it does not know.",
+        "Until a daemon has that file or its swarm has a user, every name has all rights.",
       );
     });
   access

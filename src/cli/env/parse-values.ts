@@ -1,9 +1,9 @@
 import { isUtf8 } from "node:buffer";
+import { parseDotenv } from "../../api/syntax/variables/dotenv.ts";
 import { isClientSetting, variableProblem } from "../../api/syntax/variables/limits.ts";
 import type { ValuesJson } from "../../api/wire/variables.ts";
 import { decodeText, utf16Text } from "../../base/decode-text.ts";
 import { invalidArgument } from "../../base/errors.ts";
-import { parseDotenv } from "../../project/load/dotenv.ts";
 import { readBounded } from "../input/flag-file.ts";
 import { readHiddenLine, type SecretInput } from "../input/read-secret.ts";
 

@@ -1,6 +1,7 @@
 import { closeSync, existsSync, openSync, readSync } from "node:fs";
 import { basename } from "node:path";
 import type { Command } from "commander";
+import type { Variables } from "../../api/syntax/variables/substitute.ts";
 import { decodeText } from "../../base/decode-text.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import {
@@ -8,7 +9,6 @@ import {
   type ProjectFlags,
   type ProjectLocation,
 } from "../../project/load/locate-project.ts";
-import type { Variables } from "../../project/load/substitute.ts";
 import { checkStackName } from "../../project/names.ts";
 import { checkFileSize, textBytesMax } from "../input/flag-file.ts";
 import { collect } from "../session.ts";

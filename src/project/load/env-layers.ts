@@ -1,7 +1,7 @@
+import { type Assignment, type Dotenv, parseDotenv } from "../../api/syntax/variables/dotenv.ts";
+import type { Variables } from "../../api/syntax/variables/substitute.ts";
 import type { ParserDifference, Problems } from "../problems.ts";
-import { type Assignment, type Dotenv, parseDotenv } from "./dotenv.ts";
 import { parseStackDotenv } from "./stack-dotenv.ts";
-import type { Variables } from "./substitute.ts";
 
 /** One of a list of env files. Later files override earlier ones. */
 export interface EnvLayer {

@@ -1,6 +1,10 @@
+import { expand } from "../../api/syntax/variables/expand.ts";
+import {
+  SubstitutionError,
+  substitute,
+  type Variables,
+} from "../../api/syntax/variables/substitute.ts";
 import { type ParserDifference, Problems, type SourceLocation } from "../problems.ts";
-import { expand } from "./expand.ts";
-import { SubstitutionError, substitute, type Variables } from "./substitute.ts";
 import type { Entry, MapTree, Tree } from "./tree.ts";
 
 /** Extension keys that Skep reads, but that a compose file may also use for its own purposes. */

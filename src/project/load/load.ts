@@ -1,4 +1,5 @@
 import { dirname, join } from "node:path";
+import type { Variables } from "../../api/syntax/variables/substitute.ts";
 import type { Problems, SourceLocation } from "../problems.ts";
 import { envVariables } from "./env-layers.ts";
 import { type OpenFile, resolveExtends } from "./extend.ts";
@@ -6,7 +7,6 @@ import { interpolate } from "./interpolate.ts";
 import { absolute, toLongForms } from "./long-forms.ts";
 import { mergeFiles, withoutResets } from "./merge.ts";
 import { parseFile } from "./parse.ts";
-import type { Variables } from "./substitute.ts";
 import { child, list, type MapTree, map, type Tree, textOf, withChild } from "./tree.ts";
 
 export { envVariables };

@@ -1,8 +1,8 @@
 import { dirname, join, relative, resolve } from "node:path";
+import type { Variables } from "../../api/syntax/variables/substitute.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import { Problems } from "../problems.ts";
 import { type ComposeSource, envVariables, type Files } from "./load.ts";
-import type { Variables } from "./substitute.ts";
 
 /** In the order in which Compose looks for them. */
 const defaultFileNames = [

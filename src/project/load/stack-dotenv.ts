@@ -1,5 +1,9 @@
-import type { Assignment, Dotenv, DotenvProblem } from "./dotenv.ts";
-import { SubstitutionError, substitute, type Variables } from "./substitute.ts";
+import type { Assignment, Dotenv, DotenvProblem } from "../../api/syntax/variables/dotenv.ts";
+import {
+  SubstitutionError,
+  substitute,
+  type Variables,
+} from "../../api/syntax/variables/substitute.ts";
 
 const escapes: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
 

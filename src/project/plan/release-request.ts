@@ -46,7 +46,7 @@ export function releasedText(model: StackModel): string {
   return configText(withoutBuildInputs(model));
 }
 
-// Strip build arguments: they may be tokens, and read-only users can see the text. Secret data is never printed.
+// Strip build arguments: they may be tokens, and the text is stored. Secret data is never printed.
 function withoutBuildInputs(model: StackModel): StackModel {
   const services = model.services.map((service) => {
     if (service.fields.build === undefined) return service;

@@ -5,10 +5,10 @@ import {
   sharedFilesIn,
   sharedFilesLabels,
 } from "../../api/syntax/managed-volume.ts";
+import type { Variables } from "../../api/syntax/variables/substitute.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { normalizeArchitecture } from "../../base/architectures.ts";
 import { defined } from "../../base/defined.ts";
-import type { Variables } from "../load/substitute.ts";
 import type { ServiceDraft, UpContext } from "./draft.ts";
 
 /** Access to the variables and files of the client's machine. */

@@ -1,10 +1,10 @@
+import type { Variables } from "../../api/syntax/variables/substitute.ts";
 import { must } from "../../base/assert.ts";
 import { decodeText } from "../../base/decode-text.ts";
 import { defined } from "../../base/defined.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { layeredValues } from "../load/env-layers.ts";
 import { type ComposeSource, type Files, loadTree } from "../load/load.ts";
-import type { Variables } from "../load/substitute.ts";
 import { objectName } from "../names.ts";
 import { Problems } from "../problems.ts";
 import { checkObjects } from "../schema/check-objects.ts";

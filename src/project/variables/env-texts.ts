@@ -1,5 +1,5 @@
+import { parseDotenv } from "../../api/syntax/variables/dotenv.ts";
 import type { InputFileJson } from "../../api/wire/variables.ts";
-import { parseDotenv } from "../load/dotenv.ts";
 import type { ComposeSource } from "../load/load.ts";
 
 const unsetComment = " # removed by skep env unset";

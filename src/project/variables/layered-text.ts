@@ -1,5 +1,5 @@
+import { parseDotenv } from "../../api/syntax/variables/dotenv.ts";
 import { groupBy } from "../../base/lists.ts";
-import { parseDotenv } from "../load/dotenv.ts";
 import { onlyAssignments } from "./env-texts.ts";
 
 interface Assignment {

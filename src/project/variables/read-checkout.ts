@@ -1,8 +1,8 @@
 import { relative, resolve } from "node:path";
 import { redacted } from "../../api/syntax/variables/redacted.ts";
+import type { Variables } from "../../api/syntax/variables/substitute.ts";
 import type { InputFileJson, InputsJson, StackValuesJson } from "../../api/wire/variables.ts";
 import { envVariables } from "../load/load.ts";
-import type { Variables } from "../load/substitute.ts";
 import { Problems } from "../problems.ts";
 import type { UpContext } from "../semantics/draft.ts";
 import { isDotenvFile, isEnvFile } from "./env-texts.ts";

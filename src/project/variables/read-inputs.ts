@@ -1,7 +1,7 @@
 import { relative, resolve } from "node:path";
+import type { Variables } from "../../api/syntax/variables/substitute.ts";
 import type { InputFileJson, StoredJson, ValuesJson } from "../../api/wire/variables.ts";
 import type { ComposeSource } from "../load/load.ts";
-import type { Variables } from "../load/substitute.ts";
 import type { ProjectService } from "../schema/project.ts";
 import { deployedSpecOf, type UpContext } from "../semantics/draft.ts";
 import { readStack, type StackFiles } from "../semantics/read-stack.ts";

@@ -1,7 +1,7 @@
 import { relative, resolve } from "node:path";
+import { parseDotenv } from "../../api/syntax/variables/dotenv.ts";
 import { isClientSetting } from "../../api/syntax/variables/limits.ts";
 import type { ImportedFileJson, StoredJson, ValuesJson } from "../../api/wire/variables.ts";
-import { parseDotenv } from "../load/dotenv.ts";
 import type { ComposeSource } from "../load/load.ts";
 import { placeholdersIn, valuesIn, withPlaceholders } from "./env-texts.ts";
 import { layeredText } from "./layered-text.ts";

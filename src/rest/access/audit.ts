@@ -1,3 +1,4 @@
+import { type Masks, masksOf } from "../../api/syntax/variables/mask.ts";
 import { withDeadline } from "../../base/async/deadline.ts";
 import type { Annotations } from "../../gen/skep/Annotations.ts";
 import { specAfterRollback, specOfRevision } from "../../model/specs/revisions.ts";
@@ -7,7 +8,6 @@ import type { Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import { actionOf, type Subject, subjectOf } from "./audit-texts.ts";
 import type { Caller } from "./caller.ts";
-import { loadLogMasks } from "./hide-values.ts";
 import { Refusal } from "./refusal.ts";
 import { levelOf } from "./route-levels.ts";
 
@@ -78,6 +78,16 @@ async function maskEntry(entry: AuditEntry, context: RestContext): Promise<Audit
     ...(image && { image: masks.data(image) }),
     ...(reason && { reason: masks.message(reason) }),
   };
+}
+
+// Never rejects.
+async function loadLogMasks({ backend, clock }: RestContext): Promise<Masks> {
+  if (!backend.node.swarmState().manager) return masksOf([]);
+  const lookup = backend.cluster.listHiddenValues({});
+  const hidden = await withDeadline(clock, lookupMaxMs, "finding the stored values", lookup).catch(
+    () => undefined,
+  );
+  return masksOf(hidden?.stacks.flatMap(({ values }) => values) ?? []);
 }
 
 function resultOf(reply: Reply): Pick<AuditEntry, "outcome" | "status"> {

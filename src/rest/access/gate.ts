@@ -62,9 +62,9 @@ export class Gate {
     const level = levelOf(route);
     if (level === "open") return fullContext;
     const readPermissions = () => this.#readPermissions(caller, route, fullContext);
-    const { rights, source, rightsOfAllUsers } = readPermissions();
+    const { rights, source, isImplicit = false, rightsOfAllUsers } = readPermissions();
     this.#watchForRevocation(caller, () => stillHasRights(readPermissions, rights), request.signal);
-    if (rights.has("admin")) return contextWith(rights);
+    if (rights.has("admin")) return { ...contextWith(rights), isImplicitAdmin: isImplicit };
     // The known stack names decide which stack owns an object name. They come from all users' rights, plus the stack
     // that a build names in its query, which may so far be covered only by a wildcard right.
     const requestedStacks = request.query

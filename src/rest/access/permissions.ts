@@ -1,8 +1,10 @@
+import { parseRights } from "../../api/syntax/users/rights.ts";
+import { isUserName } from "../../api/wire/access.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { User } from "../../gen/skep/User.ts";
-import { clusterErrorToHttp } from "../http/http-error.ts";
+import { clusterErrorToHttp, HttpError } from "../http/http-error.ts";
 import type { Caller } from "./caller.ts";
-import { Refusal, type RightSource } from "./refusal.ts";
+import { Refusal, type RightSource, shellQuote } from "./refusal.ts";
 import type { Policy, Rights } from "./rights.ts";
 
 /** What this node knows of the swarm's users. */
@@ -19,6 +21,8 @@ export interface KnownUsers {
 export interface CallerPermissions {
   readonly rights: Rights;
   readonly source: RightSource;
+  /** The caller has the rights only because there are no users yet. */
+  readonly isImplicit?: boolean;
 }
 
 export interface PermissionInputs extends KnownUsers {
@@ -56,9 +60,32 @@ export function resolvePermissions(
     throw new Refusal(`${who} of the swarm; an administrator can change that with "skep user add"`);
   }
   if (policy !== undefined) return { rights: new Set(), source: "none" };
-  // Without an access file, any other valid client certificate gives full access, as in dockerd.
-  if (via === "tls") return { rights: new Set(["admin"]), source: "none" };
+  // Until there are users or an access file, a valid client certificate gives full access, as in dockerd.
+  if (via === "tls" && names.size === 0)
+    return { rights: new Set(["admin"]), source: "none", isImplicit: true };
+  if (via === "tls") throw new Refusal(unknownNameText(name, notManager === undefined));
   throw new Refusal(
     `this ssh key has the role of ${name}, who is no user; run "skep user add", or start skepd with --access-file`,
   );
+}
+
+/** Throws status 409 if the first user would end the rights of the certificate with which it is added. */
+export function checkFirstUser(caller: string, name: string, rights: readonly string[]): void {
+  const ownName = caller.normalize();
+  if (name === ownName && rights.flatMap(parseRights).includes("admin")) return;
+  const advice = isUserName(ownName)
+    ? `add yourself first with "skep user add ${shellQuote(ownName)} admin"`
+    : "no user can have its name, so add the user as root on a manager";
+  throw new HttpError(
+    409,
+    `once the swarm has a user, your certificate loses its rights; ${advice}`,
+  );
+}
+
+function unknownNameText(name: string, isManager: boolean): string {
+  const fact = `the certificate's name ${name} is no user of the swarm`;
+  if (!isUserName(name)) return `${fact}; get another one with "skep access client-cert NAME"`;
+  return isManager
+    ? `${fact}; to add it, an administrator or root on a manager can run "skep user add ${shellQuote(name)} RIGHT"`
+    : `only a running manager knows the swarm's users; to give ${name} rights here, start skepd with --access-file`;
 }

@@ -63,6 +63,6 @@ function reasonOf(user: string, { right, action }: RequiredRight): string {
   return `${user} lacks the right "${right}", which is needed to ${action}`;
 }
 
-function shellQuote(word: string): string {
+export function shellQuote(word: string): string {
   return /^[\w=,.@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }

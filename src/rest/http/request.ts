@@ -49,6 +49,8 @@ export interface RestContext {
   readonly runs: RunRegistry;
   readonly dockerDeploys: DockerDeploys;
   readonly identity?: WhoAmIJson;
+  /** The caller is an administrator only because the swarm has no users yet. */
+  readonly isImplicitAdmin?: boolean;
   /** Throws if the caller lacks rights for a planned deploy. Undefined for administrators. */
   readonly authorizeIntent?: (intent: DeployIntent) => Promise<void>;
   /** Filters actions, as in GET /access/actions, by the caller's rights. Undefined for administrators. */

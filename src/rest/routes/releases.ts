@@ -5,6 +5,7 @@ import { field } from "../../base/json-field.ts";
 import type { CreateReleaseRequestInput } from "../../gen/skep/CreateReleaseRequest.ts";
 import type { ReleaseStepInput } from "../../gen/skep/ReleaseStep.ts";
 import { parseRegistryAuth } from "../../model/images/registry-auth.ts";
+import { refuseCopiedSpec } from "../access/values/placeholders.ts";
 import { readJson, readOptionalJson } from "../http/body.ts";
 import { badRequest, HttpError, localErrorToHttp } from "../http/http-error.ts";
 import { queryFlag, queryInteger } from "../http/query.ts";
@@ -100,6 +101,8 @@ async function readRelease(body: JsonObject, { backend, identity }: RestContext)
   for (const { item, json } of body.list("Services", readItem)) {
     const ignoredFieldWarnings = admitService(json);
     const spec = await readSpec(json, backend);
+    // A client that sends its inputs has checked the compose files, and knows which texts come from variables.
+    if (!body.has("Inputs")) await refuseCopiedSpec(backend.cluster, spec);
     services.push(readStep(item, spec));
     warnings.push(...ignoredFieldWarnings, ...addressLabelWarnings(spec));
   }

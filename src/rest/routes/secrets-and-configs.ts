@@ -12,6 +12,7 @@ import type { Secret } from "../../gen/skep/Secret.ts";
 import type { SecretSpec } from "../../gen/skep/SecretSpec.ts";
 import type { Version } from "../../gen/skep/Version.ts";
 import { stackOfSpec } from "../../model/releases.ts";
+import { refuseCopiedData } from "../access/values/placeholders.ts";
 import type { ClusterApi } from "../backend/cluster-api.ts";
 import { objectChanges } from "../history/journal/field-changes.ts";
 import { readJson } from "../http/body.ts";
@@ -109,6 +110,7 @@ function routesOf<T extends Secret | Config, Spec extends NonNullable<T["spec"]>
     }),
     route("POST", "/create", async (request, { backend }) => {
       const spec = kind.readSpec(await readJson(request));
+      refuseCopiedData(noun, spec.data);
       const response = await kind.create(backend.cluster, { spec, ...guardOf(request) });
       const { id } = must(response.secret ?? response.config, `the created ${noun}`);
       return withWarnings(created({ ID: id }), findingWarnings(response));
@@ -124,6 +126,7 @@ function routesOf<T extends Secret | Config, Spec extends NonNullable<T["spec"]>
     route("POST", "/{id}/update", async (request, context) => {
       const version = { index: queryVersion(request.query) };
       const spec = kind.readSpec(await readJson(request));
+      refuseCopiedData(noun, spec.data);
       const { id, spec: before } = await find(context, param(request, "id"));
       // An update with a stack label and data is how clients deploy a stack's secrets and configs. They look up the
       // object's ID again before they update the services.
@@ -142,6 +145,7 @@ function routesOf<T extends Secret | Config, Spec extends NonNullable<T["spec"]>
     }),
     route("POST", "/{id}/versions", async (request, context) => {
       const data = readBase64(new JsonObject(await readJson(request)), "Data");
+      refuseCopiedData(noun, data);
       const { id, meta, spec } = await find(context, param(request, "id"));
       const version = meta?.version ?? null;
       const byHand = describeManualEdit(request, context, ["content"]);

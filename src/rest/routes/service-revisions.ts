@@ -1,4 +1,3 @@
-import { covers } from "../../api/syntax/users/rights.ts";
 import type { RevisionJson } from "../../api/wire/revision.ts";
 import { must } from "../../base/assert.ts";
 import { timeoutSignal } from "../../base/async/timeout-signal.ts";
@@ -8,7 +7,6 @@ import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { shownImageOf } from "../../model/images/followed-tag.ts";
 import { parseRegistryAuth } from "../../model/images/registry-auth.ts";
 import { nameOf } from "../../model/object-name.ts";
-import { stackOfSpec } from "../../model/releases.ts";
 import { specOfRevision } from "../../model/specs/revisions.ts";
 import { badRequest, clusterGet } from "../http/http-error.ts";
 import { ok, type Reply } from "../http/reply.ts";
@@ -35,9 +33,6 @@ const causeNames = {
 export async function listRevisions(request: RestRequest, context: RestContext): Promise<Reply> {
   const service = await getWithRevisions(context, param(request, "id"));
   const { revisions, target } = must(service.revisionHistory, "the revisions");
-  const rights = context.identity?.Rights ?? [];
-  const showsSpecs =
-    rights.includes("admin") || covers(rights, `deploy=${stackOfSpec(service.spec)}`);
   const list: RevisionJson[] = [];
   for (const [index, revision] of revisions.entries()) {
     const spec = must(revision.spec, "the revision's spec");
@@ -60,7 +55,7 @@ export async function listRevisions(request: RestRequest, context: RestContext):
       IsTarget: revision.number === target,
       Changes: changes.map(([field]) => field),
       Image: shownImageOf(spec.task?.container),
-      ...(showsSpecs && { Spec: serviceSpecJson(spec, swapFormOf(request)) }),
+      Spec: serviceSpecJson(spec, swapFormOf(request)),
     });
   }
   return ok(list);

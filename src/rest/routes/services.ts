@@ -7,6 +7,7 @@ import { hostNetwork } from "../../model/networks/host-network.ts";
 import { specName } from "../../model/object-name.ts";
 import { rollbackTargetOf } from "../../model/specs/revisions.ts";
 import { writtenVersionOf } from "../../model/specs/spec-history.ts";
+import { refuseCopiedSpec } from "../access/values/placeholders.ts";
 import { readJson } from "../http/body.ts";
 import { parseFilters } from "../http/filters.ts";
 import { badRequest, clusterGet } from "../http/http-error.ts";
@@ -82,6 +83,7 @@ async function create(request: RestRequest, context: RestContext): Promise<Reply
   const swapForm = swapFormOf(request);
   const fieldWarnings = admitService(body, swapForm);
   const requested = withRegistryAuth(request, await readSpec(body, backend, swapForm));
+  await refuseCopiedSpec(backend.cluster, requested);
   const named = requested.annotations?.name
     ? requested
     : {
@@ -149,6 +151,7 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
   const fieldWarnings = admitService(json, swapForm, query);
   const sent = await readSpec(json, context.backend, swapForm);
   const service = await getService(context, param(request, "id"));
+  if (!isRollback) await refuseCopiedSpec(context.backend.cluster, sent);
   // Carry over the settings that the client may not know, and pin the image tag. A rollback ignores the sent spec, so
   // it skips these steps.
   const { spec: specWithHostIps, warnings: addressWarnings } =

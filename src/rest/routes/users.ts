@@ -5,6 +5,7 @@ import { splitHostPort } from "../../base/ip.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { User } from "../../gen/skep/User.ts";
 import type { Users } from "../../gen/skep/Users.ts";
+import { checkFirstUser } from "../access/permissions.ts";
 import { readJson } from "../http/body.ts";
 import { badRequest } from "../http/http-error.ts";
 import { empty, ok, type Reply, withWarnings } from "../http/reply.ts";
@@ -35,13 +36,19 @@ async function list(_: RestRequest, { backend }: RestContext): Promise<Reply> {
   return ok(response);
 }
 
-async function createOrUpdate(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+async function createOrUpdate(
+  request: RestRequest,
+  { backend, identity, isImplicitAdmin }: RestContext,
+): Promise<Reply> {
   const [name, body] = [userNameParam(request), new JsonObject(await readJson(request))];
+  const isNew = request.path.endsWith("/create");
+  if (isNew && isImplicitAdmin)
+    checkFirstUser(identity?.User ?? "", name, [...body.texts("Rights"), ...body.texts("Grant")]);
   const response = await backend.cluster
     .changeUser({
       ...guardOf(request),
       name,
-      isNew: request.path.endsWith("/create"),
+      isNew,
       rights: body.texts("Rights"),
       keys: body.texts("Keys"),
       granted: body.texts("Grant"),

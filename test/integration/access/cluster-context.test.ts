@@ -67,6 +67,7 @@ describe("a context that names a cluster", function () {
   it("learns them by TLS, and for a user who may only deploy", async () => {
     const { ip } = manager(1).host;
     await Promise.all(cluster.managers.map((daemon) => startUserSshd(daemon, { port: 2222 })));
+    await laptop.run("skep user add good admin");
     const printed = await laptop.run("skep user add ci --key .ssh/id_ed25519.pub deploy=shop");
     followInvitation(laptop.host.stateDir, printed);
     await laptop.run(`skep context create ci --host ssh://skep-user@${ip}:2222

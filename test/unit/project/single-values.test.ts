@@ -1,6 +1,6 @@
+import { expand } from "../../../src/api/syntax/variables/expand.ts";
 import { durationText } from "../../../src/project/fields/units.ts";
 import { cpus, integer, limit } from "../../../src/project/fields/value-kinds.ts";
-import { expand } from "../../../src/project/load/expand.ts";
 import {
   locateProject,
   type ProjectFlags,

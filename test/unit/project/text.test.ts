@@ -1,11 +1,11 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the variables of compose files look like this
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import { parseDotenv } from "../../../src/api/syntax/variables/dotenv.ts";
+import { substitute } from "../../../src/api/syntax/variables/substitute.ts";
 import { formatDuration } from "../../../src/base/duration.ts";
-import { parseDotenv } from "../../../src/project/load/dotenv.ts";
 import { parseShortPort } from "../../../src/project/load/short-ports.ts";
 import { parseShortVolume } from "../../../src/project/load/short-volumes.ts";
-import { substitute } from "../../../src/project/load/substitute.ts";
 import { shellWords } from "../../../src/project/values/shell-words.ts";
 import { parseDuration } from "../../../src/project/values/values.ts";
 

@@ -34,7 +34,7 @@ export function withLocalResponses(api: ControlApi, deps: LocalResponseDeps): Co
     // Read-only users can inspect this node's containers even if the leader is missing, so the list of
     // values to redact must be available then too.
     listHiddenValues: async (request) => {
-      const listLocal = () => listHidden(deps.store.view());
+      const listLocal = () => listHidden(deps.store.view(), request);
       return deps.leaderAddress()
         ? await api.listHiddenValues(request).catch(listLocal)
         : listLocal();

@@ -41,6 +41,6 @@ export function variableMethods({ store, readBarrier, clock }: ControlDeps): Var
       });
       return {};
     },
-    listHiddenValues: async () => listHidden(store.view()),
+    listHiddenValues: async (request) => listHidden(store.view(), request),
   };
 }

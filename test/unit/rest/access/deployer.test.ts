@@ -230,11 +230,10 @@ describe("the deployer of a stack", () => {
       revisions.map((revision) => `${revision.Author}: ${describeRevision(revision)}`),
       ["ci: rollback to 2: Env[A]", "ci: Env[A]", "ci: Mounts[/d], Env[A]", "root: created"],
     );
-    const specCounts = ["root", "ci", "viewer"].map(async (user) => {
+    for (const [user, Env] of Object.entries({ root: "A=1", ci: "A=1", viewer: "A=(hidden)" })) {
       const listed = await api.allowed<RevisionJson[]>(user, "GET /services/shop_chosen/revisions");
-      return listed.filter(({ Spec }) => Spec).length;
-    });
-    assert.deepEqual(await Promise.all(specCounts), [4, 4, 0]);
+      assert.deepEqual(listed[0]?.Spec?.TaskTemplate.ContainerSpec?.Env, [Env]);
+    }
   });
 
   it("keeps stored credentials only for their registry", async () => {

@@ -47,6 +47,7 @@ describe("the users of the swarm at the API", () => {
     local = openLocal();
     local.follow(daemon.memory.store, () => {});
     api = new GuardedApi(daemon, "", { readPolicy: undefined, readUsers });
+    await api.allowed("root", "POST /swarm/users/root/create", { Rights: ["admin"] });
     await api.allowed("root", "POST /swarm/users/ci/create", {
       Rights: ["deploy=pr-*"],
       Keys: [key],
@@ -114,8 +115,26 @@ describe("the users of the swarm at the API", () => {
       readPolicy: undefined,
       readUsers: () => openLocal().known(),
     });
-    assert.match(await whoAmI("ci"), /access denied/);
-    assert.match(await whoAmI("root"), /admin/);
+    for (const name of ["ci", "root", "eve"]) assert.match(await whoAmI(name), /access denied/);
+  });
+
+  it("leave no rights to a certificate with another name, until it is added", async () => {
+    assert.match(await whoAmI("bbo"), /access denied.*skep user add bbo RIGHT/);
+    assert.match(await whoAmI("uid=0", { via: "socket" }), /\["admin"\]/);
+    await api.allowed("root", "POST /swarm/users/bbo/create", { Rights: ["read"] });
+    assert.match(await whoAmI("bbo"), /\["read"\]/);
+  });
+
+  it("begin with the one who adds them, if that is done with a certificate", async () => {
+    api = new GuardedApi(daemon, "", { readPolicy: undefined });
+    for (const [name, right] of [
+      ["eve", "admin"],
+      ["ann", "read"],
+    ]) {
+      const answer = await api.call("ann", `POST /swarm/users/${name}/create`, { Rights: [right] });
+      assert.match(answer.text(), /loses its rights.*skep user add ann admin/);
+    }
+    await api.allowed("ann", "POST /swarm/users/ann/create", { Rights: ["admin"] });
   });
 
   it("add to the access file, on which their keys do not depend", async () => {
@@ -142,7 +161,7 @@ describe("the users of the swarm at the API", () => {
     assert.equal((await api.call("bob", "GET /containers/json")).status, 503);
     await api.allowed("bob", "GET /swarm/problems");
     await api.clock.advance(2000);
-    assert.deepEqual(api.disconnected, ["bob"]);
+    assert.deepEqual(new Set(api.disconnected), new Set(["root", "bob"]));
   });
 
   for (const [right, wanted, want] of [

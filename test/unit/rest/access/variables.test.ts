@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
-import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import type { ServiceJson } from "../../../../src/api/wire/service.ts";
 import type { StackValuesJson } from "../../../../src/api/wire/variables.ts";
-import { redactJson } from "../../../../src/rest/access/hide-values.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
 import { checkout, VariableStack } from "../../cli/env/variable-stack.ts";
 import { GuardedApi } from "./guarded-api.ts";
@@ -57,34 +55,7 @@ describe("the rights to variables", () => {
       assert.match(await read("ci", one), /hunter/, one);
     }
     assert.doesNotMatch(await read("root", path), /hunter/);
-    assert.ok((await read("bob", "/configs")).includes(btoa("is (hidden)")));
-  });
-
-  it("hide all variables and commands on a worker, which knows no values", () => {
-    const Config = {
-      Env: ["A=hunter"],
-      Cmd: ["hunter"],
-      Labels: { [stackLabel]: "shop", a: "hunter" },
-    };
-    assert.doesNotMatch(JSON.stringify(redactJson({ Config }, undefined, () => false)), /hunter/);
-    const Items = [{ Command: "hunter", Labels: Config.Labels }];
-    const diskUsage = { Containers: Items, ContainerUsage: { Items } };
-    assert.doesNotMatch(JSON.stringify(redactJson(diskUsage, undefined, () => false)), /hunter/);
-  });
-
-  it("hide a value that names a database's directory", () => {
-    const service = {
-      Spec: { Labels: { [stackLabel]: "shop" } },
-      Database: { DataDirectory: "/srv/hunter1" },
-    };
-    for (const stacks of [undefined, [{ stack: "shop", names: [], values: ["hunter1"] }]])
-      assert.doesNotMatch(JSON.stringify(redactJson(service, stacks, () => false)), /hunter/);
-  });
-
-  it("hide a value in the cause of a blocker", () => {
-    const release = { Stack: "shop", Progress: [{ Blocker: { Cause: "no node has hunter2" } }] };
-    const stacks = [{ stack: "shop", names: [], values: ["hunter2"] }];
-    assert.match(JSON.stringify(redactJson(release, stacks, () => false)), /has \(hidden\)/);
+    assert.ok((await read("bob", "/configs")).includes(btoa("(hidden)")));
   });
 
   it("keep the values out of the audit log", async () => {

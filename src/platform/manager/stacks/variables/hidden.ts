@@ -1,5 +1,6 @@
 import { type Masks, masksOf } from "../../../../api/syntax/variables/mask.ts";
 import type { HiddenValues } from "../../../../gen/skep/HiddenValues.ts";
+import type { ListHiddenValuesRequestInput } from "../../../../gen/skep/ListHiddenValuesRequest.ts";
 import type { Release } from "../../../../gen/skep/Release.ts";
 import type { ReleaseInputs } from "../../../../gen/skep/ReleaseInputs.ts";
 import type { Task } from "../../../../gen/skep/Task.ts";
@@ -7,6 +8,7 @@ import type { TaskStatus } from "../../../../gen/skep/TaskStatus.ts";
 import { releasesOf } from "../../../../model/releases.ts";
 import { stackOfTask } from "../../../../model/volumes/foreign-task.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { withDeployedValues } from "./deployed-values.ts";
 import { importedValues, storedImports, storedValues } from "./stored.ts";
 
 /** The variable names and values to redact for a stack: the stored ones, and those of its retained releases. */
@@ -33,17 +35,22 @@ export function hiddenOf(
     values: [...new Set(all.map(([, value]) => value))].filter(
       (value) => !nonSecret.has(value) && !stack.includes(value),
     ),
+    specValues: [],
   };
 }
 
 /** The values to redact, for every stack that has any. */
-export function listHidden(view: StoreView): { stacks: HiddenValues[] } {
+export function listHidden(
+  view: StoreView,
+  { isForReaders }: ListHiddenValuesRequestInput = {},
+): { stacks: HiddenValues[] } {
   const byStack = new Map(
     [...view.all("variables")].map(({ id }): [string, Release[]] => [id, []]),
   );
   for (const release of view.all("release"))
     byStack.set(release.stack, [...(byStack.get(release.stack) ?? []), release]);
   const stacks = [...byStack].map(([stack, releases]) => hiddenOf(view, stack, releases));
+  if (isForReaders) return { stacks: withDeployedValues(view, stacks) };
   return { stacks: stacks.filter(({ names }) => names.length > 0) };
 }
 
