@@ -1,3 +1,5 @@
+import type { GuardFindingJson } from "./guard.ts";
+
 /** What the console's stack editor sends to its server. It holds everything that the compose file may read. */
 export interface StackDraftJson {
   readonly name: string;
@@ -19,6 +21,8 @@ export interface StackProblemJson {
 export interface StackPreviewJson {
   readonly errors: readonly StackProblemJson[];
   readonly warnings: readonly StackProblemJson[];
+  /** The findings whose names the confirming request must list in `accept`, separated by commas. */
+  readonly questions?: readonly GuardFindingJson[];
   /** The output of `stack diff`, and the placement of `stack deploy --dry-run`. Absent if the file is invalid. */
   readonly plan?: {
     readonly diff: string;
@@ -33,4 +37,6 @@ export interface RollbackJson {
   readonly number: number;
   readonly diff: string;
   readonly warnings: readonly string[];
+  /** The findings whose names the confirming request must list in `accept`, separated by commas. */
+  readonly questions?: readonly GuardFindingJson[];
 }

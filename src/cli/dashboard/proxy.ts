@@ -1,10 +1,11 @@
 import type { ServerResponse } from "node:http";
 import { pipeline } from "node:stream/promises";
+import { acceptHeader } from "../../api/wire/guard.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
 import { requireGrepSupport } from "../output/log-filter.ts";
 import { type JsonCall, type SocketCall, sendAll } from "./route.ts";
 
-/** Passes a request to the daemon. None of the browser's headers reach it, so it never sees the token. */
+/** Passes a request to the daemon. Of the browser's headers, only the answers reach it, so it never sees the token. */
 export async function forwardToApi(
   method: string | undefined,
   path: string,
@@ -14,7 +15,9 @@ export async function forwardToApi(
   if (method !== "GET" && method !== "POST" && method !== "DELETE") {
     throw new ApiError(405, "The console forwards only GET, POST and DELETE requests.");
   }
-  const upstream = await client.stream(method, path, { body, signal });
+  const answers = response.req.headers[acceptHeader]?.toString();
+  const headers = answers ? { [acceptHeader]: answers } : undefined;
+  const upstream = await client.stream(method, path, { body, headers, signal });
   response.writeHead(upstream.statusCode ?? 502, { "Content-Type": "application/json" });
   await pipeline(upstream, response);
 }

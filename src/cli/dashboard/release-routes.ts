@@ -8,6 +8,7 @@ import { rollbackLosses } from "../../project/undo-checks/rollback-losses.ts";
 import { changesText, releaseDiffText } from "../deploy/release-texts.ts";
 import { cancelRelease, createRelease, getRelease, listReleases } from "../stacks/release-calls.ts";
 import { readMask } from "../stacks/stored-values.ts";
+import { answerHeaders, splitFindings } from "./answers.ts";
 import { countField, textField } from "./fields.ts";
 import type { JsonCall } from "./route.ts";
 import { sessionOf } from "./session-of.ts";
@@ -32,9 +33,13 @@ export async function rollBackStack(call: JsonCall): Promise<RollbackJson> {
     readMask(session, stack),
     listReleases(session, stack),
   ]);
+  const headers = answerHeaders(session, call.body);
   const requestRollback = async (isDryRun: boolean) =>
     maskJson(
-      rollbackJson(await createRelease(session, stack, {}, { isDryRun, to }), releases),
+      rollbackJson(
+        await createRelease(session, stack, {}, { isDryRun, to, ...(!isDryRun && { headers }) }),
+        releases,
+      ),
       mask,
     );
   const preview = await requestRollback(true);
@@ -55,12 +60,16 @@ export async function undoRelease(call: JsonCall): Promise<object> {
 }
 
 function rollbackJson(
-  { Release, Unchanged, Warnings }: ReleaseCreatedJson,
+  { Release, Unchanged, Warnings, Findings }: ReleaseCreatedJson,
   releases: readonly ReleaseJson[],
 ): RollbackJson {
   const diff = Unchanged ? "" : changesText(Release, false);
   const losses = Unchanged ? [] : rollbackLosses(releases, Release).map(({ text }) => text);
-  return { number: Release.Number, diff, warnings: [...losses, ...Warnings] };
+  const { questions } = splitFindings(Findings);
+  const warnings = [...losses, ...Warnings].filter(
+    (text) => !questions.some(({ Text }) => Text === text),
+  );
+  return { number: Release.Number, diff, warnings, ...(questions.length > 0 && { questions }) };
 }
 
 function stackOf({ body }: JsonCall): string {

@@ -11,6 +11,7 @@ import { withChangedSecrets } from "../../project/plan/file-versions.ts";
 import { hasChanges, type StackPlan } from "../../project/plan/plan-stack.ts";
 import { diffText, placementText } from "../../project/plan/print-diff.ts";
 import { releaseContent } from "../../project/plan/release-request.ts";
+import type { OnUndo } from "../../project/schema/decode-objects.ts";
 import { removeStack } from "../deploy/stack-removal.ts";
 import { showAndAwaitRelease } from "../deploy/submit.ts";
 import { dryRun } from "../plan/dry-run.ts";
@@ -18,6 +19,7 @@ import { makePlan, readLogins } from "../plan/make-plan.ts";
 import { createRelease } from "../stacks/release-calls.ts";
 import { readState } from "../stacks/stack-state.ts";
 import { readMask } from "../stacks/stored-values.ts";
+import { answerHeaders, splitFindings } from "./answers.ts";
 import { textField } from "./fields.ts";
 import { parseDraft, readDraft, resolveDraftMounts } from "./read-draft.ts";
 import type { JsonCall, SocketCall } from "./route.ts";
@@ -40,7 +42,7 @@ export async function previewDraft(call: JsonCall): Promise<StackPreviewJson> {
 }
 
 /**
- * Reads one message, a draft plus the `diff` that the user confirmed, then deploys it and streams the progress. Creates
+ * Reads one message, a draft plus the `diff` and `accept` that the user confirmed, then deploys it and streams the progress. Creates
  * a release like `skep deploy`.
  */
 export async function deployDraft(call: SocketCall): Promise<void> {
@@ -48,7 +50,7 @@ export async function deployDraft(call: SocketCall): Promise<void> {
   const [message] = await once(socket, "message", { signal });
   const body: unknown = JSON.parse(String(message));
   const draft = parseDraft(body);
-  const { preview, plan, release } = await planDraft(call, draft, true);
+  const { preview, plan, release, setting } = await planDraft(call, draft, true);
   if (
     plan === undefined ||
     release === undefined ||
@@ -62,7 +64,8 @@ export async function deployDraft(call: SocketCall): Promise<void> {
   }
   const mask = await readMask(sessionOf(call), draft.name);
   const session = sessionOf(call, (line) => socket.send(Buffer.from(`${mask(line)}\n`)));
-  const created = await createRelease(session, draft.name, release, { isDryRun: false });
+  const headers = answerHeaders(session, body, setting);
+  const created = await createRelease(session, draft.name, release, { isDryRun: false, headers });
   await showAndAwaitRelease(session, created, {}, { plan });
 }
 
@@ -84,6 +87,7 @@ async function planDraft(
   preview: StackPreviewJson;
   plan?: StackPlan;
   release?: ReleaseRequestJson;
+  setting?: OnUndo | undefined;
 }> {
   const { model: parsed, ...problems } = readDraft(draft);
   if (problems.errors.length > 0) return { preview: problems };
@@ -102,18 +106,18 @@ async function planDraft(
   const logins = draft.withRegistryAuth ? await readLogins(built) : undefined;
   const content = releaseContent(draft.name, initialPlan, built, logins);
   const release = { ...content, Prune: draft.prune ? ("all" as const) : ("none" as const) };
-  const releaseError = await createRelease(session, draft.name, release, { isDryRun: true }).then(
-    () => undefined,
-    (cause: unknown) => cause,
+  const planned = await createRelease(session, draft.name, release, { isDryRun: true }).catch(
+    (cause: unknown) => {
+      if (refusals.length === 0) refusals.push(errorMessage(cause));
+    },
   );
-  if (releaseError !== undefined && refusals.length === 0)
-    refusals.push(errorMessage(releaseError));
+  const { questions, notices } = splitFindings(planned?.Findings, model.onUndo);
   const preview = {
     errors: refusals.map((message) => ({ message })),
     warnings: [
       ...problems.warnings,
       ...[...printed, ...plan.warnings].map((message) => ({ message })),
-      ...(result.Findings ?? []).map(({ Text }) => ({ message: Text })),
+      ...notices.map((message) => ({ message })),
     ],
     plan: {
       diff: diffText(plan, draft.prune),
@@ -121,9 +125,12 @@ async function planDraft(
       hasChanges: hasChanges(plan, draft.prune),
     },
   };
+  const mask = await readMask(session, draft.name);
+  const masked = questions.map((finding) => ({ ...finding, Text: mask(finding.Text) }));
   return {
-    preview: maskJson(preview, await readMask(session, draft.name)),
+    preview: { ...maskJson(preview, mask), ...(masked.length > 0 && { questions: masked }) },
     plan,
     release,
+    setting: model.onUndo,
   };
 }

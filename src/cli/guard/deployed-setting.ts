@@ -1,11 +1,17 @@
 import { parseDocument } from "yaml";
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import { hasReason, hasStatus } from "../../client/routes/api-error.ts";
-import { type OnUndo, onUndoChoices, onUndoKey } from "../../project/schema/decode-objects.ts";
+import {
+  type OnUndo,
+  onUndoChoices,
+  onUndoKey,
+  onUndoLabel,
+} from "../../project/schema/decode-objects.ts";
 import type { Session } from "../session.ts";
 import { getRelease, listReleases } from "../stacks/release-calls.ts";
+import { listStackServices } from "../stacks/stack-state.ts";
 
-/** The `x-skep-on-undo` setting of a stack's current release. Pass `releases` to save a request. */
+/** The `x-skep-on-undo` setting with which a stack was last deployed. Pass `releases` to save a request. */
 export async function fetchOnUndoSetting(
   session: Session,
   stack: string,
@@ -16,6 +22,8 @@ export async function fetchOnUndoSetting(
     const currentRelease = (releases ?? (await listReleases(session, stack))).find(
       ({ State }) => State === "deployed",
     );
+    const services = await listStackServices(session, stack);
+    if (services.some(({ Spec }) => onUndoLabel in Spec.Labels)) return "refuse";
     return (
       currentRelease && onUndoSettingOf(await getRelease(session, stack, currentRelease.Number))
     );

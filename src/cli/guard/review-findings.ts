@@ -1,9 +1,9 @@
 import { accepts, type GuardFindingKind, isHarmful } from "../../api/syntax/findings.ts";
 import type { GuardFindingJson } from "../../api/wire/guard.ts";
 import { groupBy } from "../../base/lists.ts";
-import { shellWord } from "../../base/shell-word.ts";
 import { acceptKey } from "../../project/schema/answers.ts";
 import type { OnUndo } from "../../project/schema/decode-objects.ts";
+import { flagsText } from "../../project/undo-checks/finding.ts";
 import { confirm, mayAsk } from "../input/confirm.ts";
 import type { Session } from "../session.ts";
 import { type ChangeGuardFlags, chooseAction, type GuardAction } from "./choose-action.ts";
@@ -86,7 +86,7 @@ async function chooseActions(
 
 function answerAdvice(refused: readonly GuardFindingJson[], readsFiles: boolean): string {
   const names = [...new Set(refused.map(nameOf))];
-  const flag = `if you mean it, add \`${names.map((name) => `--accept ${shellWord(name)}`).join(" ")}\``;
+  const flag = `if you mean it, add ${flagsText("--accept", names)}`;
   if (!readsFiles) return flag;
   return `${flag}; or add this line to the compose file: \`${acceptKey}: ${JSON.stringify(names)}\``;
 }

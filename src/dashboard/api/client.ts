@@ -1,5 +1,7 @@
 import { reasonHeader } from "../../api/syntax/reasons/kinds.ts";
+import type { GuardFindingJson } from "../../api/wire/guard.ts";
 import { ApiError, hasStatus } from "../../client/routes/api-error.ts";
+import type { RequestExtras } from "../../client/routes/caller.ts";
 
 /** Whether the request failed for lack of permission. */
 export function isForbidden(error: unknown): boolean {
@@ -29,7 +31,12 @@ export function token(): string {
 }
 
 /** Makes a request to the console's server. */
-export async function request<T>(method: string, path: string, body?: unknown): Promise<T> {
+export async function request<T>(
+  method: string,
+  path: string,
+  body?: unknown,
+  headers?: RequestExtras["headers"],
+): Promise<T> {
   const signal = AbortSignal.timeout(method === "GET" ? readTimeoutMs : writeTimeoutMs);
   const throwConnectionError = (): never => {
     throw new ApiError(
@@ -42,12 +49,13 @@ export async function request<T>(method: string, path: string, body?: unknown): 
   const response = await fetch(path, {
     method,
     signal,
-    headers: { Authorization: `Bearer ${token()}` },
+    headers: { ...headers, Authorization: `Bearer ${token()}` },
     body: body === undefined ? null : JSON.stringify(body),
   }).catch(throwConnectionError);
   const text = await response.text().catch(throwConnectionError);
   const value: unknown = text === "" ? undefined : JSON.parse(text);
   if (response.ok) return value as T;
   const reason = response.headers.get(reasonHeader) ?? undefined;
-  throw new ApiError(response.status, (value as { message: string }).message, reason);
+  const { message, Findings } = value as { message: string; Findings?: GuardFindingJson[] };
+  throw new ApiError(response.status, message, reason, Findings);
 }

@@ -8,8 +8,8 @@ type Stream = { follow(onData: OnData, signal: AbortSignal): Promise<void> };
 
 class PageApi extends Api<Stream, never> {
   get = <T>(path: string, query?: Query) => request<T>("GET", withQuery(`/api${path}`, query));
-  post = <T>(path: string, { query, body }: RequestParts<never> = {}) =>
-    request<T>("POST", withQuery(`/api${path}`, query), body);
+  post = <T>(path: string, { query, body, headers }: RequestParts<never> = {}) =>
+    request<T>("POST", withQuery(`/api${path}`, query), body, headers);
   delete = <T>(path: string, query?: Query) =>
     request<T>("DELETE", withQuery(`/api${path}`, query));
   stream = (_method: string, path: string, { query }: RequestParts<never> = {}): Stream => ({
@@ -19,6 +19,7 @@ class PageApi extends Api<Stream, never> {
 }
 
 /**
- * The daemon's API, proxied by the `skep dashboard` server. Supports no extra request options, and streams only GETs.
+ * The daemon's API, proxied by the `skep dashboard` server. Of the request options, it supports only the change guard's
+ * answers. It streams only GETs.
  */
 export const api = new PageApi();

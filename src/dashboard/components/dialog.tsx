@@ -3,6 +3,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useAction } from "../state/use-action.ts";
 import type { Permission } from "../state/use-allowed.ts";
 import { Allowed } from "./allowed.tsx";
+import { Answers } from "./answers.tsx";
 import { ErrorNotice } from "./page.tsx";
 
 interface DialogProps {
@@ -22,7 +23,7 @@ interface Submit {
 /** A modal dialog, which is open while it is rendered. */
 export function Dialog({ title, children, submit, onClose }: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null);
-  const { busy, error, run } = useAction();
+  const { busy, error, findings, run } = useAction();
   useLayoutEffect(() => dialog.current?.showModal(), []);
   const close = (): void => dialog.current?.close();
   return (
@@ -36,7 +37,7 @@ export function Dialog({ title, children, submit, onClose }: DialogProps) {
       >
         <h2>{title}</h2>
         {children}
-        <ErrorNotice error={error} />
+        {findings.length > 0 ? <Answers findings={findings} /> : <ErrorNotice error={error} />}
         <div class="row end">
           <button type="button" onClick={close}>
             {submit === undefined ? "Close" : "Cancel"}

@@ -3,6 +3,7 @@ import type { RollbackJson } from "../../api/wire/console-stack.ts";
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import { callConsole } from "../api/client.ts";
 import { Allowed } from "../components/allowed.tsx";
+import { Answers, acceptedIn } from "../components/answers.tsx";
 import { ConfirmButton, Dialog } from "../components/dialog.tsx";
 import { Diff } from "../components/diff.tsx";
 import { ErrorNotice } from "../components/page.tsx";
@@ -63,8 +64,9 @@ function RollbackDialog({ stack, to, onClose }: DialogProps) {
   const path = "/console/release/rollback";
   // Without `diff`, the endpoint only previews the rollback. Sending the previewed diff back performs it.
   const { value: preview, error } = useConsoleCall<RollbackJson>(path, { stack, to });
-  const action = async () => {
-    const { number } = await callConsole<RollbackJson>(path, { stack, to, diff: preview?.diff });
+  const action = async (fields: FormData) => {
+    const body = { stack, to, diff: preview?.diff, accept: acceptedIn(fields) };
+    const { number } = await callConsole<RollbackJson>(path, body);
     navigate("releases", stack, String(number));
   };
   return (
@@ -83,6 +85,7 @@ function RollbackDialog({ stack, to, onClose }: DialogProps) {
           {warning}
         </p>
       ))}
+      <Answers findings={preview?.questions} />
       {migrationNote}
     </Dialog>
   );

@@ -1,8 +1,10 @@
 import { useState } from "preact/hooks";
+import { acceptHeader } from "../../api/wire/guard.ts";
 import { isUpdatePaused, updateReason } from "../../api/wire/reasons.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { api } from "../api/daemon.ts";
 import { Allowed } from "../components/allowed.tsx";
+import { acceptedIn } from "../components/answers.tsx";
 import { Dialog } from "../components/dialog.tsx";
 import { LoadedDiff } from "../components/diff.tsx";
 import { Card, ErrorNotice } from "../components/page.tsx";
@@ -74,8 +76,11 @@ export function RollBack({
     if (JSON.stringify(spec) === specAtOpen) return spec;
     throw new Error("The service has changed meanwhile. Close this dialog, and look at it again.");
   };
-  const action = () =>
-    changeService(service.ID, requireUnchanged, { rollback: to ?? "previous" }).then(onWarnings);
+  const action = (fields: FormData) =>
+    changeService(service.ID, requireUnchanged, {
+      rollback: to ?? "previous",
+      headers: { [acceptHeader]: acceptedIn(fields) },
+    }).then(onWarnings);
   return (
     <>
       <Allowed to={["service.rollback", service.ID, to ?? 0]}>

@@ -1,4 +1,5 @@
 import type { StackPreviewJson, StackProblemJson } from "../../api/wire/console-stack.ts";
+import { Answers } from "../components/answers.tsx";
 import { Diff } from "../components/diff.tsx";
 
 interface Props {
@@ -9,7 +10,7 @@ interface Props {
 }
 
 /** The problems of a draft, and what its deployment would do. */
-export function Preview({ preview: { errors, warnings, plan }, isStale, goTo }: Props) {
+export function Preview({ preview: { errors, warnings, questions, plan }, isStale, goTo }: Props) {
   const item = ({ line, message }: StackProblemJson) => (
     <p key={`${line} ${message}`}>
       {line && (
@@ -31,6 +32,7 @@ export function Preview({ preview: { errors, warnings, plan }, isStale, goTo }: 
           {errors.map(item)}
         </div>
       )}
+      {!isStale && <Answers findings={questions} />}
       {warnings.length > 0 && (
         <div class="notice busy">
           <h3>Warnings</h3>

@@ -2,6 +2,7 @@ import { useRef, useState } from "preact/hooks";
 import type { StackDraftJson, StackPreviewJson } from "../../api/wire/console-stack.ts";
 import { callConsole } from "../api/client.ts";
 import { openSocket } from "../api/socket.ts";
+import { acceptedIn } from "../components/answers.tsx";
 import { Card, Empty, ErrorNotice } from "../components/page.tsx";
 import { useAction } from "../state/use-action.ts";
 import { CodeArea, selectLine } from "./code-area.tsx";
@@ -38,7 +39,7 @@ export function StackEditor({ page, start }: Props) {
       draft,
     });
   };
-  const deploy = async (): Promise<void> => {
+  const deploy = async (accept: string): Promise<void> => {
     setLastPreview(undefined);
     const print = (text: string) => setProgress((old) => old + text);
     // The socket outlives this component, so that navigating away does not interrupt the deployment.
@@ -48,7 +49,7 @@ export function StackEditor({ page, start }: Props) {
       (bytes) => print(new TextDecoder().decode(bytes)),
       new AbortController().signal,
     );
-    socket.send(JSON.stringify({ ...draft, diff: lastPreview?.plan?.diff }));
+    socket.send(JSON.stringify({ ...draft, diff: lastPreview?.plan?.diff, accept }));
     await socket.ended;
     // Discard the saved draft, unless it was edited during the deployment.
     if (getDraft(page) === draft) saveDraft(page, undefined);
@@ -59,18 +60,23 @@ export function StackEditor({ page, start }: Props) {
     lastPreview?.draft === draft &&
     lastPreview.errors.length === 0 &&
     (lastPreview.plan?.hasChanges || draft.withRegistryAuth);
+  // Their checkboxes are required for a deploy, but not for another preview.
+  const hasQuestions = Boolean(lastPreview?.questions?.length);
   const open = ([file]: readonly File[]) =>
     file && run(async () => edit({ text: await readUploadedText(file) }));
   const buttons = (
     <>
-      <button type="submit" aria-disabled={busy}>
+      <button type="submit" formNoValidate={hasQuestions} aria-disabled={busy}>
         Preview
       </button>
       <button
         type="button"
         class="primary"
         aria-disabled={!mayDeploy}
-        onClick={() => mayDeploy && run(deploy)}
+        onClick={({ currentTarget: { form } }) => {
+          if (mayDeploy && form?.reportValidity())
+            run(() => deploy(acceptedIn(new FormData(form))));
+        }}
       >
         Deploy
       </button>

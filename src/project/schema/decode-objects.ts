@@ -25,6 +25,8 @@ import { mountKinds, mountsKey } from "./project-paths.ts";
 
 /** The top-level key that selects what a command does about findings of the change guard. */
 export const onUndoKey = "x-skep-on-undo";
+/** The service label in which `stack deploy` records that the key says `refuse`. */
+export const onUndoLabel = "io.skep.on-undo";
 export const onUndoChoices = ["ask", "warn", "refuse", "refuse-all"] as const;
 export type OnUndo = (typeof onUndoChoices)[number];
 

@@ -18,7 +18,7 @@ import { readProjectPaths } from "../schema/project-paths.ts";
 import { checkPortAddresses } from "../schema/service-ports.ts";
 import type { StackFile, StackModel } from "../schema/stack-model.ts";
 import { seccompFileOf, seccompOption } from "../values/security-options.ts";
-import { withAnswers } from "./answer-labels.ts";
+import { withAnswers, withRecordedRefusal } from "./answer-labels.ts";
 import type { ClientInputs } from "./container.ts";
 import { noContext, type UpContext } from "./draft.ts";
 import { reportParserDifferences, warnOfKeptValues } from "./parser-differences.ts";
@@ -111,7 +111,7 @@ function readOnce(
     ...(problems.dropped.length > 0 && { dropped: problems.dropped }),
   };
   const harmful = reportParserDifferences(model, context, problems);
-  const finished = up ? finishUpModel(model, context) : model;
+  const finished = up ? finishUpModel(model, context) : withRecordedRefusal(model);
   return { model: withAnswers(finished, project.answers), problems, variables, harmful };
 }
 

@@ -1,4 +1,6 @@
+import { accepts, findingName } from "../../../api/syntax/findings.ts";
 import { field } from "../../../base/json-field.ts";
+import { flagsText } from "../../../project/undo-checks/finding.ts";
 import type { Loss } from "../../../project/undo-checks/rollback-losses.ts";
 import { rollbackLosses, specsRetaining } from "../../../project/undo-checks/rollback-losses.ts";
 import { chooseAction } from "../../guard/choose-action.ts";
@@ -6,8 +8,6 @@ import { fetchOnUndoSetting, onUndoSettingOf } from "../../guard/deployed-settin
 import { choose, mayAsk } from "../../input/confirm.ts";
 import type { RollbackPlan, RollbackRun } from "./rollback-run.ts";
 import { dryRunRollback, withNetworkNames } from "./rollback-run.ts";
-
-const advice = "add --keep-changes to keep that, or --on-undo warn to undo it";
 
 /**
  * Reports the secret rotations and manual changes that a rollback would undo. Resolves with a plan that preserves those
@@ -21,8 +21,16 @@ export async function guardRollback(
   const plan = await replanToPreserve(run, initialPlan, ({ isRotation }) =>
     Boolean(flags.keepChanges || (flags.keepVariables && isRotation)),
   );
-  const lines = lossesOf(run, plan).map(({ text }) => text);
-  if (lines.length === 0) return plan;
+  const losses = lossesOf(run, plan);
+  const lines = losses.map(({ text }) => text);
+  const names = losses
+    .map(({ Name }) => findingName("undo", Name))
+    .filter((name) => !flags.accept?.some((answer) => accepts(answer, name)));
+  if (names.length === 0) {
+    for (const line of lines) session.warn(line);
+    return plan;
+  }
+  const advice = `to keep that, add \`--keep-changes\`; to undo it, add ${flagsText("--accept", [...new Set(names)])}`;
   const canAsk = mayAsk(flags) && !flags.dryRun;
   const setting =
     (await fetchOnUndoSetting(session, run.stack, run.releases)) ??
