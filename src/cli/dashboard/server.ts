@@ -53,7 +53,8 @@ export class ConsoleServer {
         if (response.headersSent) return void response.destroy();
         if (error instanceof ApiError && error.reason)
           response.setHeader(reasonHeader, error.reason);
-        sendJson(response, status, { message });
+        const Findings = error instanceof ApiError ? error.findings : [];
+        sendJson(response, status, { message, ...(Findings.length > 0 && { Findings }) });
       });
     });
   }

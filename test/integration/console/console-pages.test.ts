@@ -298,6 +298,29 @@ describe("the console's service page, terminal and stack editor", function () {
     assert.equal((await serviceOf(cluster.first, "shop_api")).Spec.Mode.Replicated?.Replicas, 1);
   });
 
+  it("deploys a harmful change only once its finding is accepted", async () => {
+    const editor = page.getByLabel("YAML");
+    const routed = (options: string) =>
+      `services:\n  api:\n    image: skep-test\n    command: sleep 600\n    stop_signal: SIGKILL\n    x-routes: ["shop.test:80${options}"]\n`;
+    await editor.fill(routed(",allow=10.0.0.0/8"));
+    await button("Preview").click();
+    await see("Dry run");
+    await button("Deploy").click();
+    await see("Stack shop is deployed.");
+    await editor.fill(routed(""));
+    await button("Preview").click();
+    await see("site shop.test loses the protection of allow=10.0.0.0/8");
+    await assertAccessible(page, "stack-answers");
+    await button("Deploy").click();
+    const routesOfApi = async () =>
+      (await serviceOf(cluster.first, "shop_api")).Spec.Labels["skep.routes"];
+    assert.match(String(await routesOfApi()), /allow=/);
+    await page.getByLabel("Accept allow:shop.test").check();
+    await button("Deploy").click();
+    await see("Stack shop is deployed.");
+    assert.equal(await routesOfApi(), "shop.test:80");
+  });
+
   it("removes a stack", async () => {
     await button("Remove").click();
     await submit();

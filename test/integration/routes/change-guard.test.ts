@@ -21,12 +21,20 @@ const server = {
   stop_signal: "SIGKILL",
   deploy: { update_config: { monitor: "1s" } },
 };
-const routes = ["shop.test:80,login=staff", `\${ALIAS:-www.shop.test}:80`];
 
-function compose({ key = "x-routes", routed = "web", file = "tls.pem", onUndo = "ask" } = {}) {
+function compose({
+  key = "x-routes",
+  routed = "web",
+  file = "tls.pem",
+  onUndo = "ask",
+  login = ",login=staff",
+  accept = [] as string[],
+} = {}) {
+  const routes = [`shop.test:80${login}`, `\${ALIAS:-www.shop.test}:80`];
   return {
     "compose.yaml": JSON.stringify({
       "x-skep-on-undo": onUndo,
+      "x-skep-accept": accept,
       services: { api: server, web: server, [routed]: { ...server, [key]: routes } },
       secrets: {
         staff: { file: "staff.txt" },
@@ -39,9 +47,9 @@ function compose({ key = "x-routes", routed = "web", file = "tls.pem", onUndo = 
 const files = { ...certificates, ...compose(), "staff.txt": "staff:sesame\n" };
 const deploy = "deploy --resolve-image never";
 const stackDeploy = "stack deploy --resolve-image never -c compose.yaml shop";
-const block = "service update -d --route-add shop.test:80,deny=192.0.2.1 shop_web";
+const open = `service update -d --label-add skep.routes=shop.test:80;www.shop.test:80 shop_web`;
 const lostLogin = /site shop.test loses the protection of login=shop_staff/;
-const lostRoutes = /sites shop.test, www.shop.test lose the route to service shop_web/;
+const lostRoutes = /site shop.test loses the route to service shop_web/;
 const lostTask = /the last task of service shop_web/;
 const anyFinding = / loses? /g;
 
@@ -84,7 +92,7 @@ describe("the change guard", function () {
     const before = await state();
     const output = await shop.skep(line, 1);
     assert.match(output, finding);
-    assert.match(output, /add --on-undo warn/);
+    assert.match(output, /add\s+`?--accept [a-z-]+:/);
     assert.deepEqual(await state(), before, line);
   }
 
@@ -94,23 +102,52 @@ describe("the change guard", function () {
     assert.equal(output.match(anyFinding)?.length, 1, output);
   }
 
-  it("asks before a site loses its login, and warns a script", async () => {
-    await decline(block, lostLogin);
-    const { outcome } = await shop.answer(block, "y", () =>
-      visitor.until("https://shop.test", 401),
-    );
+  it("asks before a site loses its login, and refuses a script", async () => {
+    await decline(open, lostLogin);
+    await isRefused(open, lostLogin);
+    await isRefused(`${open} --accept login:www.shop.test`, lostLogin);
+    const { outcome } = await shop.answer(open, "y", () => visitor.until("https://shop.test", 401));
     assert.match(outcome, /exit 0/);
     await visitor.until("https://shop.test", 404);
-    await warnsOnce("service rollback -d shop_web", /protection of deny=192.0.2.1/);
+    await shop.skep("service rollback -d shop_web");
     await visitor.until("https://shop.test", 401);
   });
 
-  it("asks before the first of several writes", async () => {
-    await decline("stop", lostTask);
-    await decline("service scale shop_api=0 shop_web=0", lostTask);
-    await decline("service update --replicas 0 shop_web", lostTask);
-    await decline("service rm shop_api shop_web", lostRoutes);
-    await decline("service update --label-rm skep.routes shop_web", lostRoutes);
+  it("refuses Docker's clients too, and takes a label as their answer", async () => {
+    const { Spec, Version } = await getJson<ServiceJson>(shop.daemon, "/services/shop_web");
+    const update = (labels: object) =>
+      shop.daemon.api("POST", `/services/shop_web/update?version=${Version.Index}`, {
+        ...Spec,
+        Labels: { ...Spec.Labels, "skep.routes": "shop.test:80;www.shop.test:80", ...labels },
+      });
+    assert.equal((await update({})).status, 409);
+    assert.equal((await update({ "skep.accept": "login:shop.test" })).status, 200);
+    await visitor.until("https://shop.test", 404);
+    await shop.skep(deploy);
+  });
+
+  for (const line of [deploy, `${stackDeploy} --no-detach`])
+    it(`takes the compose file's answer once, in ${line}`, async () => {
+      const accept = ["login:shop.test"];
+      shop.write(compose({ login: "" }));
+      await isRefused(line, lostLogin);
+      shop.write(compose({ login: "", accept }));
+      assert.match(await shop.skep(line), lostLogin);
+      await visitor.until("https://shop.test", 404);
+      shop.write(compose({ accept }));
+      await shop.skep(line);
+      shop.write(compose({ login: "", accept }));
+      await isRefused(line, /the answer login:shop.test was deployed before/);
+      await shop.skep(`${line} --accept login:shop.test`);
+      shop.write(compose());
+      await shop.skep(line);
+      await visitor.until("https://shop.test", 401);
+    });
+
+  it("refuses a whole series of writes if the flag says so", async () => {
+    await isRefused("stop --on-undo refuse", lostTask);
+    await isRefused("service scale --on-undo refuse shop_api=0 shop_web=0", lostTask);
+    await isRefused("service rm --on-undo refuse shop_api shop_web", lostRoutes);
   });
 
   it("asks about the typo x-route, and names the right key", async () => {
@@ -139,7 +176,7 @@ describe("the change guard", function () {
       shop.write(compose({ file }));
       for (const line of [deploy, stackDeploy, `secret update shop_tls ${file}`])
         await decline(line, finding);
-      await warnsOnce(`secret update shop_tls ${file}`, finding);
+      assert.match(await shop.skep(`secret update shop_tls ${file}`), finding);
       await until("the problem", 30_000, isProblem);
       assert.doesNotMatch(await shop.skep("secret update shop_tls tls.pem"), anyFinding);
       await until("its end", 30_000, async () => !(await isProblem()));
@@ -151,7 +188,7 @@ describe("the change guard", function () {
     shop.write(compose({ onUndo: "refuse", key: "x-route" }));
     for (const line of [deploy, stackDeploy]) await isRefused(line, lostRoutes);
     shop = new DeployProject(shop.daemon, "elsewhere", certificates);
-    await isRefused(`${block} --yes`, lostLogin);
+    await isRefused(`${open} --yes`, lostLogin);
     await isRefused("secret update shop_tls leaf.pem", /intermediate/);
     const rename = "env set -p shop ALIAS=other.test";
     await isRefused(rename, /www.shop.test loses the route/);
@@ -165,7 +202,8 @@ describe("the change guard", function () {
     await until("the task", 60_000, async () =>
       /shop_web .* 1\/1/.test(await shop.skep("service ls")),
     );
-    await decline(`node drain ${second}`, lostTask);
+    await isRefused(`node drain ${second}`, lostTask);
+    await decline(`node drain --on-undo ask ${second}`, lostTask);
   });
 
   it("lets a script cause the loss that it names, in spite of refuse", async () => {

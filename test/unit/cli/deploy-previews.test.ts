@@ -35,6 +35,7 @@ describe("stack config and stack diff", () => {
     );
     const own = flags.get("deploy")?.filter((flag) => !flags.get("stack diff")?.includes(flag));
     assert.deepEqual(own?.sort(), [
+      "--accept",
       "--detach",
       "--dry-run",
       "--expires",

@@ -97,7 +97,7 @@ describe("wrong values of flags", () => {
   }
 });
 
-/** Those that find a project, `--on-undo`, and `--format` where it takes only json. */
+/** Those that find a project, the change guard's, and `--format` where it takes only json. */
 function sharedFlags(command: Command): string[] {
   const names = flagNames(command);
   const ofProject = ["--file", "--project-name", "--env-file", "--project-directory"];
@@ -108,7 +108,7 @@ function sharedFlags(command: Command): string[] {
     ...(names.includes("--project-directory")
       ? ofProject.filter((flag) => names.includes(flag))
       : []),
-    ...names.filter((flag) => flag === "--on-undo"),
+    ...names.filter((flag) => flag === "--on-undo" || flag === "--accept"),
     ...(hasJson ? ["--format"] : []),
   ];
 }

@@ -324,6 +324,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
       ],
       "--resolve-image": [bad("--resolve-image", "often", "always, changed, never")],
       "--on-undo": [bad("--on-undo", "never", "ask, warn, refuse, refuse-all")],
+      "--accept": [bad("--accept", "all", "is not the name of a finding")],
       "--build-arg": [bad("--build-arg", "=x", "key=value")],
       "--with-file": { none: "it needs a project: see test/unit/cli/env/previews.test.ts" },
       "--drop-file": { none: "only the cluster knows which files it keeps" },
@@ -382,6 +383,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
       "--to": [bad("--to", "last", "the number of a release")],
       "--wait-timeout": [bad("--wait-timeout", "soon", duration)],
       "--on-undo": [bad("--on-undo", "never", "ask, warn, refuse, refuse-all")],
+      "--accept": [bad("--accept", "all", "is not the name of a finding")],
     },
   },
   "service history": {
@@ -407,6 +409,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
       ],
       "--wait-timeout": [bad("--wait-timeout", "soon", duration)],
       "--on-undo": [bad("--on-undo", "never", "ask, warn, refuse, refuse-all")],
+      "--accept": [bad("--accept", "all", "is not the name of a finding")],
     },
   },
   "stack diff": {
