@@ -42,11 +42,11 @@ table(
   {
     "stack deploy records refuse": [
       ["refuse", "deploy"],
-      ["web", "db"],
+      ["db", "web"],
     ],
     "and its other spelling": [
       ["refuse-all", "deploy"],
-      ["web", "db"],
+      ["db", "web"],
     ],
     "but not warn": [["warn", "deploy"], []],
     "a release has the file itself": [["refuse", "up"], []],
