@@ -17,7 +17,7 @@ describe("the commands of a team in the simulator", function () {
       [
         ...["partial deploy", "set", "unset", "pending", "stop", "start", "rollback", "stray"],
         ...["second stack", "run --build", "--no-build", "--build-arg"],
-        ...["forgotten -f", "forgotten --env-file"],
+        ...["forgotten -f", "forgotten --env-file", "accepted file"],
       ],
     );
   });
@@ -26,7 +26,15 @@ describe("the commands of a team in the simulator", function () {
     await simulate(
       ["--sources", "--seeds", "20", "--steps", "10"],
       [
-        ...["import", "hotfix", "added value", "refusal", "clear", "rollback", "held migration"],
+        ...[
+          "import",
+          "hotfix",
+          "accepted source",
+          "refusal",
+          "clear",
+          "rollback",
+          "held migration",
+        ],
         ...["correct", "split at the comma", "misspelled option", "misspelled key"],
       ],
     );

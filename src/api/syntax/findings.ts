@@ -17,7 +17,7 @@ const harmfulKinds = [
 ] as const;
 
 /** The leader's other findings, which only `refuse` refuses. */
-export const noticeKinds = ["route", "last-task", "certificate", "last-admin"] as const;
+export const noticeKinds = ["route", "last-task", "certificate", "last-admin", "history"] as const;
 
 export type HarmfulKind = (typeof harmfulKinds)[number];
 export type GuardFindingKind = HarmfulKind | (typeof noticeKinds)[number];

@@ -67,9 +67,20 @@ export interface ReleaseRequestJson extends ReleaseOptionsJson {
   readonly Inputs?: InputsJson;
   readonly GitCommit?: string;
   readonly Place?: ProjectPlaceJson;
+  readonly CheckoutFacts?: CheckoutFactsJson;
   readonly Files?: readonly string[];
   /** The merged compose files. */
   readonly Compose?: string;
+}
+
+/** What the change guard cannot know without the deploy's checkout. The facts refer to the request's `Revision`. */
+export interface CheckoutFactsJson {
+  /** Where the deploy's commit is, seen from the running one. A shallow clone may not know. */
+  readonly Lineage: "ahead" | "behind" | "diverged" | "unknown";
+  /** The last deploy's compose files and env files that have been deleted or renamed. */
+  readonly GoneFiles: readonly string[];
+  /** Those without which the project is the same. */
+  readonly IneffectiveFiles: readonly string[];
 }
 
 /** Body of POST /stacks/{name}/logins. */

@@ -15,7 +15,7 @@ import {
 import { isBelow, projectRelativePath } from "../../project/schema/project-paths.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import { abbreviateNames } from "../../project/undo-checks/finding.ts";
-import { replacedFiles } from "../../project/undo-checks/private-files.ts";
+import { buildEntryFindings } from "../../project/undo-checks/private-files.ts";
 import type { Session } from "../session.ts";
 import type { CheckoutDeploy } from "./open-checkout.ts";
 import {
@@ -198,17 +198,17 @@ export class BuildFiles {
         this.#files.set(root, { ...emptyFolder, ...origin, path: root, content: tooLarge });
       return;
     }
-    const replaced: StoredFile[] = [];
+    const stored = [...this.#files.values()];
+    const sent: StoredFile[] = [];
     for (const entry of group) {
       const file = { ...readStoredFile(checkout.repoRoot, entry), ...origin };
       sentFiles?.add(join(checkout.repoRoot, file.path));
       const previous = this.#files.get(file.path);
       if (previous?.content === file.content && previous.mode === file.mode) continue;
-      if (previous?.type === "file" && !isSender(checkout, previous.sender ?? ""))
-        replaced.push(previous);
+      sent.push(file);
       this.#files.set(file.path, file);
     }
-    findings.push(...replacedFiles(checkout, checkout.repoRoot, replaced));
+    findings.push(...buildEntryFindings(this.checkoutDeploy, sent, stored));
   }
 }
 

@@ -16,7 +16,8 @@ import { secretNameOf } from "../../project/folders/object-names.ts";
 import { type Packed, pack, withHashes } from "../../project/folders/pack.ts";
 import type { Placement } from "../../project/folders/plan-folders.ts";
 import { isBelow, isWithin } from "../../project/schema/project-paths.ts";
-import { replacedFiles } from "../../project/undo-checks/private-files.ts";
+import type { Finding } from "../../project/undo-checks/finding.ts";
+import { privateEntryFindings } from "../../project/undo-checks/private-files.ts";
 import type { Session } from "../session.ts";
 import type { CheckoutDeploy } from "./open-checkout.ts";
 import { deletedFilesText, fetchStoredFiles, retainedFilesMessage } from "./stored-files.ts";
@@ -89,10 +90,31 @@ export async function packMounts(
       mounts.push(
         await mergeWithStoredArchive(mount, placements, storedArchive, checkoutDeploy, deps),
       );
-    else mounts.push(mount);
+    else {
+      if (checkoutDeploy && isMerged(mount)) checkNewMount(stack, mount, checkoutDeploy);
+      mounts.push(mount);
+    }
   }
   if (newKeys(mounts).length > 0) await queryAndRecordImages({ Keys: newKeys(mounts) });
   return mounts.map((mount) => ({ ...mount, image: imageByKey.get(keyOf(mount)) }));
+}
+
+// Adds findings for the private files of a mount that the current release does not have.
+function checkNewMount(
+  stack: string,
+  { source, entries = [] }: Placement,
+  deploy: CheckoutDeploy,
+): void {
+  const current = deploy.releases.find(({ State }) => State === "deployed");
+  const name = secretNameOf(stack, source);
+  if (!current || current.Secrets.some(({ Name }) => Name === name)) return;
+  const sent = mergeEntries(deploy.checkout, source.path, entries).entries;
+  deploy.findings.push(...inSecret(name, privateEntryFindings(deploy, source.path, sent, [])));
+}
+
+// The deploy may skip the services that have the mount.
+function inSecret(name: string, findings: readonly Finding[]): Finding[] {
+  return findings.map((finding) => ({ ...finding, object: { list: "Secrets", name } }));
 }
 
 async function mergeWithStoredArchive(
@@ -118,14 +140,16 @@ async function mergeWithStoredArchive(
         isBelow(inner.source.path, source.path) &&
         isWithin(path, inner.source.path),
     );
-  const { retained, deleted, dropped, replaced, isUnchanged, ...merged } = mergeEntries(
+  const { retained, deleted, dropped, isUnchanged, ...merged } = mergeEntries(
     { ...checkout, hasDeleted: (path) => !isNamed(path) && checkout.hasDeleted(path) },
     source.path,
     mount.entries ?? [],
     Entries,
     sender,
   );
-  findings.push(...replacedFiles(checkout, source.path, replaced));
+  const previous = Entries.map((entry) => ({ sender, ...entry }));
+  const found = privateEntryFindings({ checkout, releases }, source.path, merged.entries, previous);
+  findings.push(...inSecret(Name, found));
   const removed = [...deleted, ...dropped]
     .map(({ path }) => path)
     .filter((path) => !isNamed(join(source.path, path)));

@@ -1,40 +1,40 @@
-import type { ProjectPlaceJson } from "../../api/wire/release.ts";
-import { isSender, senderOfRelease, senderOfVersion } from "../../project/checkout/checkout.ts";
-import { otherStacksOf } from "../../project/plan/check-project.ts";
-import { undoneCommit } from "../../project/undo-checks/commits.ts";
-import { abbreviateNames } from "../../project/undo-checks/finding.ts";
+import { existsSync } from "node:fs";
+import type { CheckoutFactsJson, ProjectPlaceJson } from "../../api/wire/release.ts";
+import { senderOfVersion } from "../../project/checkout/checkout.ts";
+import { type RunningStack, secondStackFindings } from "../../project/plan/check-project.ts";
+import type { StackModel } from "../../project/schema/stack-model.ts";
 import { lineageOf } from "../project/git-commit.ts";
 import type { Project } from "../project/open-project.ts";
 import type { Session } from "../session.ts";
+import { listExpiries } from "../stacks/expiries.ts";
 import type { CheckoutDeploy } from "./open-checkout.ts";
+import type { UnreadFile } from "./source-findings.ts";
 
-/**
- * Adds a finding if this deploy would undo the running commit. Returns the checkout metadata that the release stores
- * for later deploys.
- */
+/** The checkout's metadata, which the release stores for later deploys, and its facts for the change guard. */
 export async function recordCheckout(
-  checkoutDeploy: CheckoutDeploy,
+  { checkout, releases, place, pathLabels }: CheckoutDeploy,
   PulledAt: Record<string, string>,
-): Promise<ProjectPlaceJson> {
-  const { checkout, releases, place } = checkoutDeploy;
+  unreadFiles: readonly UnreadFile[],
+): Promise<{ Place: ProjectPlaceJson; CheckoutFacts: CheckoutFactsJson }> {
   const deployed = releases.filter(({ State }) => State === "deployed");
   const running = deployed.find(({ GitCommit }) => GitCommit !== "");
   const lineage = await lineageOf(checkout.folder, running?.GitCommit ?? "");
-  if (running) {
-    const isFromThisCheckout = isSender(checkout, senderOfRelease(running.Place));
-    checkoutDeploy.findings.unshift(...undoneCommit(running, lineage, isFromThisCheckout));
-  }
   // Remember which checkout uploaded each secret and config of the newest deployed release.
   const versions = deployed.slice(0, 1).flatMap(({ Secrets, Configs }) => [...Secrets, ...Configs]);
+  const Checkout = {
+    Name: checkout.name,
+    CommitTime: lineage.time,
+    Ancestors: lineage.ancestors,
+    PathLabels: pathLabels,
+    Senders: Object.fromEntries(versions.map(({ ID }) => [ID, senderOfVersion(releases, ID)])),
+    PulledAt,
+  };
   return {
-    ...place,
-    Checkout: {
-      Name: checkout.name,
-      CommitTime: lineage.time,
-      Ancestors: lineage.ancestors,
-      PathLabels: checkoutDeploy.pathLabels,
-      Senders: Object.fromEntries(versions.map(({ ID }) => [ID, senderOfVersion(releases, ID)])),
-      PulledAt,
+    Place: { ...place, Checkout },
+    CheckoutFacts: {
+      Lineage: lineage.position,
+      GoneFiles: unreadFiles.flatMap(({ path, isGone }) => (isGone ? path : [])),
+      IneffectiveFiles: unreadFiles.flatMap(({ path, hasEffect }) => (hasEffect ? [] : path)),
     },
   };
 }
@@ -45,26 +45,25 @@ export async function recordCheckout(
  */
 export async function checkDuplicateStack(
   session: Session,
-  { stack, isNamedByFolder }: Project,
-  checkoutDeploy: CheckoutDeploy,
+  { isNamedByFolder }: Project,
+  { stack, services, model }: RunningStack & { readonly model: StackModel },
+  { checkout, releases, place, isPreview, findings }: CheckoutDeploy,
   { projectName }: { readonly projectName?: string | undefined },
 ): Promise<void> {
-  const { client } = session;
-  const isNewStack = checkoutDeploy.releases.length === 0;
-  if (!isNewStack) return;
-  if (!isNamedByFolder && !projectName) {
-    const sameFolderRelease = (await client.releases.listAll()).find(
-      ({ Place }) => Place?.Folder === checkoutDeploy.place.Folder,
-    );
-    if (sameFolderRelease)
+  if (releases.length + services.length > 0 || projectName) return;
+  const all = await session.client.releases.listAll();
+  if (!isNamedByFolder) {
+    const other = all.find(({ Place }) => Place?.Folder === place.Folder)?.Stack;
+    if (other)
       session.warn(
-        `stack ${stack} is new, and has none of the data of stack ${sameFolderRelease.Stack}, which was deployed from this folder too; to go on with that one, name the project ${sameFolderRelease.Stack}`,
+        `stack ${stack} is new, and has none of the data of stack ${other}, which was deployed from this folder too; to go on with that one, name the project ${other}`,
       );
+    return;
   }
-  const isInRepository = checkoutDeploy.place.RepositoryMarks.length > 0;
-  if (!isNamedByFolder || !isInRepository) return;
-  const others = otherStacksOf(await client.releases.listAll(), checkoutDeploy.place);
-  if (others.length === 0) return;
-  const text = `makes a second stack ${stack} with empty volumes, named after this folder, although the project runs as ${abbreviateNames(others)}; write \`name: ${others[0]}\` into the compose file, or use -p ${stack} for a copy`;
-  checkoutDeploy.findings.push({ kind: "second-stack", text });
+  if (isPreview || all.length === 0) return;
+  const previews = (await listExpiries(session)).map(({ Stack }) => Stack);
+  const permanent = all.filter(({ Stack }) => !previews.includes(Stack));
+  const serviceNames = model.services.map(({ name }) => name);
+  const project = { stack, place, checkout: checkout.name, serviceNames, exists: existsSync };
+  findings.push(...secondStackFindings(project, permanent));
 }

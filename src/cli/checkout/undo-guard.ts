@@ -1,5 +1,6 @@
 import type { Command } from "commander";
-import type { ReleaseJson } from "../../api/wire/release.ts";
+import type { ReleaseCreatedJson, ReleaseJson } from "../../api/wire/release.ts";
+import { lastOfEach } from "../../base/lists.ts";
 import type { OnUndo } from "../../project/schema/decode-objects.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import type { Finding } from "../../project/undo-checks/finding.ts";
@@ -7,7 +8,7 @@ import {
   manualChangeFindings,
   manualChangesSinceDeploy,
 } from "../../project/undo-checks/manual-changes.ts";
-import { foreignPrivateFiles } from "../../project/undo-checks/private-files.ts";
+import { privateObjectFindings } from "../../project/undo-checks/private-files.ts";
 import type { ChangeGuardFlags } from "../guard/choose-action.ts";
 import { collect } from "../session.ts";
 import type { CheckoutDeploy } from "./open-checkout.ts";
@@ -32,7 +33,7 @@ export interface UndoGuard {
   /** False if nothing could be undone, in which case no dry run is needed. */
   readonly hasCandidates: boolean;
   /** The texts are whole sentences. */
-  undoneBy(planned: ReleaseJson): Finding[];
+  undoneBy(planned: ReleaseCreatedJson): Finding[];
 }
 
 export function undoGuard(
@@ -40,23 +41,25 @@ export function undoGuard(
   model: StackModel,
 ): UndoGuard {
   const changes = manualChangesSinceDeploy(releases);
-  // Secrets and configs that another checkout made from git-ignored files. `list` is "Secrets" or "Configs".
-  const files = foreignPrivateFiles(checkout, model, releases);
+  const candidates = [...findings, ...privateObjectFindings({ checkout, releases }, model)];
   return {
     setting: model.onUndo,
     releases,
-    hasCandidates: findings.length + changes.length + files.length > 0,
-    undoneBy(planned) {
-      const replaced = files.filter(({ list, name }) =>
-        planned[list].some(({ Name, Outcome }) => Name === name && Outcome === "changed"),
-      );
-      const undone = [
-        ...findings,
-        ...manualChangeFindings(changes, planned),
-        ...replaced.map(({ finding }) => finding),
-      ];
-      const byText = new Map(undone.map((finding) => [finding.text, finding]));
-      return [...byText].map(([text, finding]) => ({ ...finding, text: `this deploy ${text}` }));
+    hasCandidates: candidates.length + changes.length > 0,
+    undoneBy({ Release, Unchanged }) {
+      const applies = ({ object }: Finding) =>
+        !object ||
+        Release[object.list].some(
+          ({ Name, Outcome }) => Name === object.name && Outcome !== "unchanged",
+        );
+      // A deploy that changes no service still records its env files, for those that it skips.
+      const undone = Unchanged
+        ? candidates.filter(({ kind, object }) => kind === "values" && !object)
+        : [...candidates.filter(applies), ...manualChangeFindings(changes, Release)];
+      return lastOfEach(undone, ({ name, text }) => name ?? text).map((finding) => ({
+        ...finding,
+        text: `this deploy ${finding.text}`,
+      }));
     },
   };
 }

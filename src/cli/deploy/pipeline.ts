@@ -22,7 +22,7 @@ import { droppedBuildArguments } from "../../project/variables/recorded/changed-
 import { BuildFiles } from "../checkout/build-files.ts";
 import { beginCheckoutDeploy } from "../checkout/open-checkout.ts";
 import { checkDuplicateStack, recordCheckout } from "../checkout/record-checkout.ts";
-import { composeFileNames, sourceFindings } from "../checkout/source-findings.ts";
+import { compareSources, composeFileNames } from "../checkout/source-findings.ts";
 import { type GuardFlags, undoGuard } from "../checkout/undo-guard.ts";
 import { makePlan, readLogins } from "../plan/make-plan.ts";
 import { convertProjectMounts } from "../plan/place-folders.ts";
@@ -114,13 +114,16 @@ export async function dryRunDeploy(
   );
   const inputs = await readInputs(context);
   const { request } = await planRelease(context, inputs, await provideImages(context, inputs));
-  const { Release } = await createRelease(silent, context.project.stack, request, {
+  const { Release, Findings = [] } = await createRelease(silent, context.project.stack, request, {
     isDryRun: true,
   });
-  return {
-    release: Release,
-    hasOtherSources: inputs.checkoutDeploy.findings.some(({ kind }) => kind === "sources"),
-  };
+  const { findings, releases } = inputs.checkoutDeploy;
+  const lastFiles = releases.find(({ State }) => State === "deployed")?.Files ?? [];
+  const hasOtherSources =
+    (lastFiles.length > 0 && lastFiles.join() !== request.Files?.join()) ||
+    Findings.some(({ Kind }) => Kind === "file") ||
+    findings.some(({ kind }) => ["sources", "variable", "values"].includes(kind));
+  return { release: Release, hasOtherSources };
 }
 
 async function openDeploy(
@@ -177,17 +180,17 @@ async function readInputs({ session, flags, project, named, overrides }: DeployC
     listStackServices(session, stack),
   ]);
   const running = { stack, services, releases };
-  if (project.isNamedByFolder) {
-    for (const warning of checkSameProject(running, model, Place)) session.warn(warning);
-  }
+  const namesake = project.isNamedByFolder ? checkSameProject(running, model, Place) : {};
+  if (namesake.warning) session.warn(namesake.warning);
   if (!flags.quiet && !releases.some(({ State }) => State === "deployed"))
     await printCluster(session, stack);
   const parallelMax = Number(compose.setting("COMPOSE_PARALLEL_LIMIT") ?? 0);
   const checkoutDeploy = beginCheckoutDeploy(project, Place, releases, preview, flags.dropFile);
+  if (namesake.finding) checkoutDeploy.findings.push(namesake.finding);
   const [withMounts, files] = await Promise.all([
     convertProjectMounts(session, stack, model, { ...flags, checkoutDeploy }),
     BuildFiles.open(session, stack, checkoutDeploy),
-    checkDuplicateStack(session, project, checkoutDeploy, flags),
+    checkDuplicateStack(session, project, { ...running, model }, checkoutDeploy, flags),
   ]);
   const Prune = pruneModeOf(flags, compose.setting);
   const targets = targetServices(stack, withMounts, named);
@@ -230,13 +233,13 @@ async function provideImages(
   });
 }
 
-// Returns the source files and inputs to record in the release. Also adds undo-guard findings where they differ from
-// the last deploy.
-function recordSources(
-  { flags, overrides, project }: DeployContext,
+// Returns what the release records about its sources. Also adds findings where they differ from the last deploy.
+async function recordSources(
+  { session, flags, overrides, project }: DeployContext,
   { compose: { redeploy, inputs, secretVersions }, checkoutDeploy, targets }: DeployInputs,
   built: BuiltStack,
-): Pick<ReleaseRequestJson, "Files" | "Inputs"> {
+  pulledAt: Record<string, string>,
+): Promise<Pick<ReleaseRequestJson, "Files" | "Inputs" | "Place" | "CheckoutFacts">> {
   const builds = {
     ...buildOutcomeOf(project.stack, built, targets, {
       ...overrides,
@@ -244,14 +247,14 @@ function recordSources(
     }),
     secretVersions,
   };
-  checkoutDeploy.findings.push(
-    ...sourceFindings(project, checkoutDeploy, redeploy, [
-      ...builds.buildArgsByService.keys(),
-      ...builds.skippedServices,
-    ]),
-    ...droppedBuildArguments(redeploy, builds),
-  );
+  const { findings, unreadFiles, warnings } = compareSources(project, checkoutDeploy, redeploy, [
+    ...builds.buildArgsByService.keys(),
+    ...builds.skippedServices,
+  ]);
+  for (const warning of warnings) session.warn(warning);
+  checkoutDeploy.findings.push(...findings, ...droppedBuildArguments(redeploy, builds));
   return {
+    ...(await recordCheckout(checkoutDeploy, pulledAt, unreadFiles)),
     Files: composeFileNames(project),
     ...(inputs && { Inputs: { ...inputs, Builds: buildRecords(redeploy, builds) } }),
   };
@@ -285,8 +288,7 @@ async function planRelease(context: DeployContext, inputs: DeployInputs, built: 
   const request = {
     ...releaseContent(stack, plan, built, logins),
     GitCommit: await commit,
-    ...recordSources(context, inputs, built),
-    Place: await recordCheckout(checkoutDeploy, withDuePulls.pulledAt),
+    ...(await recordSources(context, inputs, built, withDuePulls.pulledAt)),
     Prune,
     Untouched: [...compose.untouched, ...chosen.untouched],
     Revision: compose.revision,

@@ -11,7 +11,7 @@ import { imageOf } from "../../project/plan/resolve-images.ts";
 import { toolModel } from "../../project/semantics/tool-model.ts";
 import { BuildFiles } from "../checkout/build-files.ts";
 import { beginCheckoutDeploy } from "../checkout/open-checkout.ts";
-import { sourceFindings } from "../checkout/source-findings.ts";
+import { toolFindings } from "../checkout/source-findings.ts";
 import type { ChangeGuardFlags } from "../guard/choose-action.ts";
 import { clientFindings } from "../guard/client-findings.ts";
 import { reviewFindings } from "../guard/review-findings.ts";
@@ -179,7 +179,7 @@ async function planTool(
     preview,
   );
   const name = serviceNameOf(stack, key);
-  const findings = flags.build ? sourceFindings(project, checkoutDeploy, redeploy, [name]) : [];
+  const findings = flags.build ? toolFindings(project, checkoutDeploy, redeploy, name) : [];
   const [{ inputs: lastInputs }] = redeploy.groups;
   const lastBuild = lastInputs.Builds?.Services.find(({ Name }) => Name === name);
   if (flags.build && lastBuild?.Arguments.length)

@@ -132,8 +132,13 @@ export async function submitRelease(
   if (!dryRun && !mayAsk(flags) && !guard?.hasCandidates) return await write();
   const planned = await send(true, onlyAccepting({}));
   const { Unchanged, Release, Findings = [], DataChanges: dataChanges = [] } = planned;
-  const ownFindings = Unchanged ? [] : (guard?.undoneBy(Release) ?? []);
-  const undone = clientFindings(stack, ownFindings, Release.Services, session.now());
+  const ownFindings = guard?.undoneBy(planned) ?? [];
+  const undone = clientFindings(
+    stack,
+    ownFindings,
+    Unchanged ? [] : Release.Services,
+    session.now(),
+  );
   if (!dryRun) for (const text of dataChanges) session.warn(text);
   const needsConfirmation = dataChanges.length > 0 || (mountsMissingVolume && !Unchanged);
   await reviewFindings(session, [...undone, ...Findings], flags, {

@@ -1,7 +1,14 @@
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
-import type { ProjectPlaceJson } from "../../api/wire/release.ts";
-import type { Lineage } from "../../project/undo-checks/commits.ts";
+import type { CheckoutFactsJson, ProjectPlaceJson } from "../../api/wire/release.ts";
+
+/** The git history of the local HEAD, and its relation to the deployed commit. */
+export interface Lineage {
+  /** The commit time of HEAD, in Unix seconds. */
+  readonly time: number;
+  readonly ancestors: readonly string[];
+  readonly position: CheckoutFactsJson["Lineage"];
+}
 
 /** How many ancestors a release records. A shallow clone that is further behind compares commit times instead. */
 const ancestorsMax = 50;
@@ -62,18 +69,17 @@ export async function lineageOf(folder: string, runningCommit: string): Promise<
   const [headers = ""] = object.split("\n\n");
   const parents = headers.match(/(?<=^parent )\w+/gm) ?? [];
   return {
-    head,
     time: Number(/^committer .* (\d{1,12}) \S+$/m.exec(headers)?.[1] ?? 0),
     ancestors: [...new Set([...parents, ...earlier])].map((hash) => hash.slice(0, 12)),
-    isShallow: isShallow === "true",
-    running: positionOfDeployed(deployed, head, mergeBase),
+    position:
+      positionOf(head, deployed, mergeBase) ?? (isShallow === "false" ? "diverged" : "unknown"),
   };
 }
 
-/** Whether the deployed commit is an ancestor of HEAD ("before"), a descendant ("after"), or neither. */
-function positionOfDeployed(deployed: string, head: string, mergeBase: string): Lineage["running"] {
-  if (mergeBase === deployed) return "before";
-  return mergeBase === head ? "after" : "apart";
+function positionOf(head: string, deployed: string, mergeBase: string) {
+  if (mergeBase === "") return undefined;
+  if (mergeBase === deployed) return "ahead";
+  return mergeBase === head ? "behind" : undefined;
 }
 
 // Resolves with "" if it fails.

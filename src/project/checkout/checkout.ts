@@ -44,6 +44,25 @@ export function isCiCheckout(name: string): boolean {
   return name.startsWith("CI:");
 }
 
+/** Whether the private values that `sender` has supplied count as this checkout's. */
+export function isOwnSource(
+  checkout: Pick<Checkout, "name" | "repoRoot">,
+  sender: string,
+): boolean {
+  return sender !== "" && (isSender(checkout, sender) || isSameCheckout(sender, checkout.name));
+}
+
+/** Whether the stack's successful releases name no other checkout. That holds before its first deploy. */
+export function isSoleCheckout(
+  checkout: Pick<Checkout, "name" | "repoRoot">,
+  releases: readonly Pick<ReleaseJson, "Place" | "State">[],
+): boolean {
+  return releases.every(
+    ({ State, Place }) =>
+      State !== "deployed" || !Place || isOwnSource(checkout, senderOfRelease(Place)),
+  );
+}
+
 /** The name of the checkout that uploaded a version of a secret or config. `releases` are sorted newest first. */
 export function senderOfVersion(releases: readonly ReleaseJson[], id: string): string {
   const oldestUse = releases.findLast(({ Secrets, Configs }) =>

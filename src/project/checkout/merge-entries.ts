@@ -17,8 +17,6 @@ export interface MergedEntries {
   readonly deleted: readonly Entry[];
   /** The stored entries that are left out because the user has dropped them. */
   readonly dropped: readonly Entry[];
-  /** The stored entries of other checkouts' private files that this merge overwrites. */
-  readonly replaced: readonly Entry[];
   /** Whether nothing relevant has changed, so that the stored archive can be reused. */
   readonly isUnchanged: boolean;
 }
@@ -51,12 +49,6 @@ export function mergeEntries(
   const leftOut = [...storedByPath.values()].filter(({ path }) => !paths.has(path));
   const dropped = leftOut.filter(({ path }) => !notDropped.has(path));
   const deleted = leftOut.filter((entry) => isDeletedBySender(checkout, root, entry));
-  const replaced = withoutLeftovers(localEntries).flatMap(({ path, isLocal, content }) => {
-    const previous = notDropped.get(path);
-    const isFromOtherCheckout =
-      previous && (isLocal || previous.isLocal) && !isSender(checkout, previous.sender);
-    return isFromOtherCheckout && previous.content !== content ? previous : [];
-  });
   // Git does not track empty folders, so a folder that is missing from a clone is not a deletion.
   const isStillPresent = ({ path, type }: Entry) =>
     paths.has(path) || (checkout.hasGit && type === "folder" && notDropped.has(path));
@@ -64,7 +56,7 @@ export function mergeEntries(
     [...deleted, ...dropped].every(({ type }) => type === "folder") &&
     withoutLeftovers(stored).every(isStillPresent) &&
     withoutLeftovers(entries).every((entry) => isSameEntry(entry, storedByPath.get(entry.path)));
-  return { entries, retained, deleted, dropped, replaced, isUnchanged };
+  return { entries, retained, deleted, dropped, isUnchanged };
 }
 
 /** Whether this checkout sent the stored entry, and has deleted it since. */

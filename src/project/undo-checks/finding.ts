@@ -1,17 +1,23 @@
+import { findingName } from "../../api/syntax/findings.ts";
 import { fewNames } from "../../base/lists.ts";
 import { shellWord } from "../../base/shell-word.ts";
 
-/** A change by someone else that a deploy would revert. */
+/** An effect of a deploy that its author may not intend, and that only the client can see. */
 export interface Finding {
-  readonly kind: "commit" | "by-hand" | "private-file" | "variable" | "sources" | "second-stack";
+  readonly kind: "values" | "stack" | "file" | "by-hand" | "private-file" | "variable" | "sources";
   /** What an answer must say. Without it, the finding is a notice. */
   readonly name?: string;
   /**
    * Completes the sentence "this deploy …": "replaces ./site.key, which ann@laptop sent". Contains names, never values.
    */
   readonly text: string;
-  /** Only `refuse-all` refuses it. Scripts rely on what `refuse` lets pass, so every new kind of finding needs this. */
-  readonly isOptIn?: boolean;
+  /** The finding applies only if the release writes this secret or config. Only the cluster can compare the content. */
+  readonly object?: { readonly list: "Secrets" | "Configs"; readonly name: string };
+}
+
+/** The name of the finding about a private file or folder. `path` is relative to the project's folder. */
+export function valuesName(path: string): string {
+  return findingName("values", path);
 }
 
 /** Abbreviates a list of names: "a, b and 3 more". */

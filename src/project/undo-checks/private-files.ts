@@ -1,56 +1,99 @@
-import { join } from "node:path";
+import { basename, dirname, join, relative } from "node:path";
 import type { Entry } from "../../api/syntax/project-files/archive.ts";
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import { groupBy } from "../../base/lists.ts";
-import { type Checkout, isSender, senderOfVersion } from "../checkout/checkout.ts";
+import {
+  type Checkout,
+  isOwnSource,
+  isSoleCheckout,
+  senderOfVersion,
+} from "../checkout/checkout.ts";
+import { isBuildOutput, isToolLeftover } from "../checkout/generated-files.ts";
 import { objectName } from "../names.ts";
-import { projectRelativePath } from "../schema/project-paths.ts";
+import { isBelow, isWithin, projectRelativePath } from "../schema/project-paths.ts";
 import type { StackModel } from "../schema/stack-model.ts";
-import { abbreviateNames, type Finding } from "./finding.ts";
+import { abbreviateNames, type Finding, valuesName } from "./finding.ts";
 
-/** A secret or config from a private (git-ignored) file, whose deployed version was uploaded from another checkout. */
-export interface ForeignPrivateFile {
-  readonly list: "Secrets" | "Configs";
-  readonly name: string;
-  /** Applies only if the content differs, which only the cluster can determine. */
-  readonly finding: Finding;
+interface Deploy {
+  readonly checkout: Checkout;
+  /** Newest first. */
+  readonly releases: readonly ReleaseJson[];
 }
 
 /**
- * One finding for each checkout that uploaded some of these overwritten entries. Their paths are relative to `root`.
+ * Compares the `sent` entries below `root` with the `stored` ones. A source is the topmost ignored file or folder, so a
+ * checkout may add to a folder that it supplies.
  */
-export function replacedFiles(
-  { folder }: Checkout,
+export function privateEntryFindings(
+  { checkout, releases }: Deploy,
   root: string,
-  entries: readonly Entry[],
+  sent: readonly Entry[],
+  stored: readonly Entry[],
 ): Finding[] {
-  return [...groupBy(entries, ({ sender }) => sender)].map(([sender, sent]) => {
-    const paths = sent.map(({ path }) => projectRelativePath(folder, join(root, path)));
-    return replacementFinding(paths, sender);
+  const files = stored.filter(({ type }) => type !== "folder");
+  const byPath = new Map(files.map((entry) => [entry.path, entry]));
+  const isOwn = ({ sender = "" }: Entry) => isOwnSource(checkout, sender);
+  const changed = sent.filter(({ path, type, content, isLocal }) => {
+    const previous = byPath.get(path);
+    if (type === "folder" || previous?.content === content) return false;
+    if (path.split("/").some(isToolLeftover)) return false;
+    return (isLocal || previous?.isLocal) && !checkout.isDropped(join(root, path));
+  });
+  const bySource = groupBy(changed, ({ path }) => topmostIgnored(checkout, join(root, path)));
+  return [...bySource].flatMap(([source, entries]): Finding | [] => {
+    if (isBuildOutput(basename(source))) return [];
+    const replaced = entries
+      .flatMap(({ path }) => byPath.get(path) ?? [])
+      .filter((entry) => entry.isLocal && !isOwn(entry));
+    const isKnown =
+      entries.every(({ isLocal }) => !isLocal) ||
+      files.some(
+        (file) => file.isLocal && isOwn(file) && isWithin(join(root, file.path), source),
+      ) ||
+      (replaced.length === 0 && isSoleCheckout(checkout, releases));
+    const paths = (replaced.length > 0 ? replaced : entries).map(({ path }) => join(root, path));
+    const finding = newSourceFinding(checkout, source, paths, replaced[0]?.sender);
+    if (!isKnown) return finding;
+    return replaced.length > 0 ? { kind: "private-file", text: finding.text } : [];
   });
 }
 
-/** Finds the private files that would overwrite another checkout's upload. `releases` are sorted newest first. */
-export function foreignPrivateFiles(
-  checkout: Checkout,
+/**
+ * Does the same for the files that a build reads. A context holds all kinds of ignored files, so only an env file counts
+ * as values. Replacing any other file is a notice.
+ */
+export function buildEntryFindings(
+  deploy: Deploy,
+  sent: readonly Entry[],
+  stored: readonly Entry[],
+): Finding[] {
+  const isEnvFile = ({ path }: Entry) => /^\.env\.|\.env$/.test(basename(path));
+  const compare = (entries: readonly Entry[]) =>
+    privateEntryFindings(deploy, deploy.checkout.repoRoot, entries, stored);
+  const storedPaths = new Set(stored.map(({ path }) => path));
+  const others = sent.filter((entry) => !isEnvFile(entry) && storedPaths.has(entry.path));
+  return [
+    ...compare(sent.filter(isEnvFile)),
+    ...compare(others).map(({ text }): Finding => ({ kind: "private-file", text })),
+  ];
+}
+
+/** Finds the secrets and configs that this checkout's private files would add, or take over from another checkout. */
+export function privateObjectFindings(
+  { checkout, releases }: Deploy,
   model: StackModel,
-  releases: readonly ReleaseJson[],
-): ForeignPrivateFile[] {
+): Finding[] {
   const current = releases.find(({ State }) => State === "deployed");
   if (current === undefined) return [];
   return (["Secrets", "Configs"] as const).flatMap((list) =>
     Object.entries(list === "Secrets" ? model.secrets : model.configs).flatMap(([key, object]) => {
       const { file, data } = object;
+      if (!file || !data || !isPrivate(checkout, file)) return [];
       const name = objectName(current.Stack, key, object);
       const version = current[list].find(({ Name }) => Name === name);
-      if (!file || !data || !version || !isPrivate(checkout, file)) return [];
-      const sender = senderOfVersion(releases, version.ID);
-      if (isSender(checkout, sender)) return [];
-      return {
-        list,
-        name,
-        finding: replacementFinding([projectRelativePath(checkout.folder, file)], sender),
-      };
+      const sender = version && senderOfVersion(releases, version.ID);
+      if (sender ? isOwnSource(checkout, sender) : isSoleCheckout(checkout, releases)) return [];
+      return { ...newSourceFinding(checkout, file, [file], sender), object: { list, name } };
     }),
   );
 }
@@ -59,7 +102,22 @@ function isPrivate({ hasGit, repoRoot, isIgnored }: Checkout, path: string): boo
   return hasGit && (isIgnored(path) || !path.startsWith(`${repoRoot}/`));
 }
 
-function replacementFinding(paths: readonly string[], sender = ""): Finding {
-  const text = `replaces the private ${abbreviateNames(paths)}, sent from ${sender}; move yours away to keep what runs`;
-  return { kind: "private-file", text };
+function topmostIgnored(checkout: Checkout, path: string): string {
+  const parent = dirname(path);
+  const isIgnored = isBelow(parent, checkout.repoRoot) && checkout.isIgnored(parent);
+  return isIgnored ? topmostIgnored(checkout, parent) : path;
+}
+
+// `sender` is the checkout whose files are replaced, if there is one.
+function newSourceFinding(
+  { folder }: Checkout,
+  source: string,
+  paths: readonly string[],
+  sender: string | undefined,
+): Finding {
+  const shown = abbreviateNames(paths.map((path) => projectRelativePath(folder, path)));
+  const text = sender
+    ? `replaces the private ${shown}, sent from ${sender}; move yours away to keep what runs`
+    : `sends this checkout's private ${shown}, which the stack has not had`;
+  return { kind: "values", name: valuesName(relative(folder, source)), text };
 }

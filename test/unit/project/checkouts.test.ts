@@ -9,7 +9,6 @@ import { draftSpecs } from "../../../src/project/plan/check-project.ts";
 import { movedTagLines, withPullPeriods } from "../../../src/project/plan/moved-tags.ts";
 import { imageChoices, withDigest } from "../../../src/project/plan/resolve-images.ts";
 import { readStack } from "../../../src/project/semantics/read-stack.ts";
-import { undoneCommit } from "../../../src/project/undo-checks/commits.ts";
 import { table } from "../../support/tables.ts";
 
 const placeAt = (FolderInRepository: string, facts: Partial<CheckoutJson> = {}) => ({
@@ -80,23 +79,19 @@ describe("the files of a checkout and of the cluster", () => {
     ["the chmod of another", "a:1:600", "ann", "a:2", "a:600"],
     ["a chmod that is taken back", "a:1:600", "bob", "a:1", "a:644"],
     ["a file that becomes executable", "a:1", "ann", "a:1:775", "a:755"],
-    ["the key of another", "key:1", "ann", "key:2", "key:644 replaces key"],
     ["the own key", "key:1", "bob", "key:2", "key:644"],
     ["a new bundle", "dist dist/a:1", "ann", "dist dist/b:1", "dist:755 dist/b:644"],
     ["litter", "a:1", "ann", "a:1 a.pyc:1", "same"],
   ] as const) {
     it(name, () => {
-      const { isUnchanged, entries, replaced } = mergeEntries(
+      const { isUnchanged, entries } = mergeEntries(
         bob,
         "/p/c",
         entriesOf(local),
         entriesOf(stored),
         sender,
       );
-      const words = [
-        ...entries.slice(1).map(({ path, mode }) => `${path}:${mode.toString(8)}`),
-        ...replaced.map(({ path }) => `replaces ${path}`),
-      ];
+      const words = entries.slice(1).map(({ path, mode }) => `${path}:${mode.toString(8)}`);
       assert.equal(isUnchanged ? "same" : words.join(" "), want);
     });
   }
@@ -140,35 +135,6 @@ describe("the labels of paths, with the compose file in deploy/", () => {
         assert.deepEqual([labelOf(path), pathOf(label)], [label, path]);
     });
   }
-});
-
-describe("the commit that a deploy would undo", () => {
-  const release = {
-    GitCommit: "bb",
-    User: "ann",
-    Number: 1,
-    Place: placeAt("", { Ancestors: ["aa"] }),
-  };
-  const apart = {
-    head: "cc",
-    time: 20,
-    ancestors: [],
-    isShallow: false,
-    running: "apart",
-  } as const;
-  for (const [name, lineage, isOwn, count] of [
-    ["none if it is contained", { running: "before", time: 1 }, false, 0],
-    ["a later one that has changed nothing", { running: "before", head: "aa" }, false, 1],
-    ["one of another branch", {}, false, 1],
-    ["none after an amendment", {}, true, 0],
-    ["the own newer one", { running: "after" }, true, 1],
-    ["none in a shallow clone that is ahead", { isShallow: true }, false, 0],
-    ["one in a shallow clone of an ancestor", { isShallow: true, head: "aa" }, false, 1],
-    ["one in a shallow clone that is older", { isShallow: true, time: 5 }, true, 1],
-  ] as const)
-    it(name, () =>
-      assert.equal(undoneCommit(release, { ...apart, ...lineage }, isOwn).length, count),
-    );
 });
 
 describe("tags that move", () => {

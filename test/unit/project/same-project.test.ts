@@ -2,8 +2,8 @@ import type { ProjectPlaceJson, ReleaseJson } from "../../../src/api/wire/releas
 import {
   checkSameProject,
   draftSpecs,
-  otherStacksOf,
   type RunningStack,
+  secondStackFindings,
 } from "../../../src/project/plan/check-project.ts";
 import { chooseServices } from "../../../src/project/plan/choose-services.ts";
 import { projectRoot } from "../../support/cluster/test-daemon.ts";
@@ -20,7 +20,7 @@ const runningAs = (services: string, releases: Parts<ReleaseJson>[] = []) =>
 const here = partOf<ProjectPlaceJson>({
   Folder: `${projectRoot}/test`,
   FolderInRepository: "test",
-  RepositoryMarks: ["ours"],
+  RepositoryMarks: ["root:ours"],
 });
 const from = (
   place: Partial<ProjectPlaceJson>,
@@ -37,8 +37,14 @@ const foreign = { ...above, RepositoryMarks: ["theirs"] };
 
 table(
   "a stack that only its folder names",
-  ([services, ...releases]: [string, ...Parts<ReleaseJson>[]]) =>
-    checkSameProject(runningAs(services, releases), modelOf("cart: { image: cart }"), here).join(),
+  ([services, ...releases]: [string, ...Parts<ReleaseJson>[]]) => {
+    const { warning = "", finding } = checkSameProject(
+      runningAs(services, releases),
+      modelOf("cart: { image: cart }"),
+      here,
+    );
+    return finding?.name ?? warning;
+  },
   {
     "is taken with the same services": [["cart: { image: cart }"], ""],
     "gets a warning with other programs": [
@@ -61,6 +67,10 @@ table(
       ["cart: { image: cart }", from(above)],
       refused(/another project/),
     ],
+    "needs an answer with the same services from another repository": [
+      ["cart: { image: cart }", from({ Folder: "/old/test", RepositoryMarks: ["root:theirs"] })],
+      "stack:shop",
+    ],
     "gets a warning if it may have moved": [
       ["cart: { image: cart }", from(above, { Files: ["gone.yaml"] })],
       /if that is another project/,
@@ -68,16 +78,45 @@ table(
   },
 );
 
+const cart = { Services: [{ Name: "shop_cart" }] };
+const gone = { Files: ["gone.yaml"] };
+const outsideGit = (Name: string) => ({ ...above, RepositoryMarks: [], Checkout: { Name } });
+
 table(
-  "the stacks of a project",
-  (release: Parts<ReleaseJson>) => otherStacksOf([partOf(release)], here),
+  "a new stack that only its folder names",
+  (release: Parts<ReleaseJson>) =>
+    secondStackFindings(
+      {
+        stack: "store",
+        place: here,
+        checkout: "ann@laptop:/store",
+        serviceNames: ["cart", "db"],
+        exists: (path) => path.endsWith("package.json"),
+      },
+      [partOf({ ...cart, ...release })],
+    ).map(({ name }) => name),
   {
-    "come from its folder": [from({}, { Files: ["ci-reporter.ts"] }), ["shop"]],
-    "come from a folder that it has left": [from(above, { Files: ["gone.yaml"] }), ["shop"]],
-    "may have had no file": [from(above, { Files: [] }), ["shop"]],
-    "are not those of a neighbour": [from(above), []],
-    "are not those of another repository": [from(foreign), []],
-    "have been deployed": [from({}, { State: "failed" }), []],
+    "copies one from its folder in the repository": [from({}), ["stack:store"]],
+    "copies one from a folder that it has left": [from(above, gone), ["stack:store"]],
+    "does not copy a vanished project with other services": [
+      from(above, { ...gone, Services: [{ Name: "shop_wiki" }] }),
+      [],
+    ],
+    "does not copy a neighbour": [from(above), []],
+    "does not copy one of another repository": [from(foreign, gone), []],
+    "does not copy one that has never run": [from({}, { State: "failed" }), []],
+    "copies one whose folder was renamed outside git": [
+      { ...from({}, gone), Place: outsideGit("ann@laptop:/shop") },
+      ["stack:store"],
+    ],
+    "does not copy one that is still there": [
+      { ...from({}), Place: outsideGit("ann@laptop:/shop") },
+      [],
+    ],
+    "does not copy one from another machine": [
+      { ...from({}, gone), Place: outsideGit("bob@desk:/shop") },
+      [],
+    ],
   },
 );
 

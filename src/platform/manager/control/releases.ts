@@ -14,6 +14,7 @@ import { hasSucceeded, isReleaseInProgress, releasesOf } from "../../../model/re
 import type { StoreView, Transaction } from "../../../store/store-view.ts";
 import { compareStates } from "../guard/compare-states.ts";
 import { guardedState, plannedByRelease } from "../guard/guarded-state.ts";
+import { sourceFindings } from "../guard/source-findings.ts";
 import { ClusterImageInventory, canServe } from "../images/image-inventory.ts";
 import { acceptRelease } from "../releases/accept.ts";
 import { markReleaseFailed } from "../releases/apply-move.ts";
@@ -60,6 +61,7 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
       // The change guard compares the cluster before and after the release, and reports harmful effects.
       const acceptGuarded = (tx: Transaction) => {
         const before = guardedState(tx);
+        const ofSources = sourceFindings(tx, request);
         const response = accept(tx);
         // An empty `basis` means that this is a retry of a request that already created its release.
         if (response.basis === "" || request.guard === "GUARD_SKIP") return response;
@@ -68,6 +70,7 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
         const findings = compareStates(tx, before, guardedState(tx, plannedByRelease(steps)), {
           nowMs: clock.now(),
           isRollback: request.isRollback,
+          findings: response.isUnchanged ? [] : ofSources,
         });
         const report = request.isDryRun ? reportFindings : judgeFindings;
         return { ...response, ...report(findings, request) };

@@ -33,6 +33,7 @@ import {
 } from "../stacks/variables/release-inputs.ts";
 import { checkRevision } from "../stacks/variables/revision.ts";
 import { type MoveContext, rollOutToOthers } from "./apply-move.ts";
+import { withComposePathsOf } from "./compose-paths.ts";
 import { contentOf, haveSameContent } from "./content.ts";
 import { damageWarnings, withDamage } from "./damage.ts";
 import { withClassifiedSpecs, withoutDowngrades } from "./databases.ts";
@@ -177,7 +178,8 @@ export function acceptRelease(
   // A request that changes nothing creates no release. It only refreshes the records of the existing one.
   const changesOnlyVariables = Boolean(request.origin?.inputs?.basedOn);
   const existing = changesOnlyVariables ? serving : newest;
-  const refreshed = existing && withRenewedKeys(withInputsOf(existing, request), release);
+  const recorded = existing && withComposePathsOf(withInputsOf(existing, request), rawRequest);
+  const refreshed = recorded && withRenewedKeys(recorded, release);
   if (refreshed !== undefined && changesNothing(release, refreshed)) {
     if (refreshed !== existing) {
       checkSize(refreshed);

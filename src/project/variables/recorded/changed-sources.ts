@@ -1,32 +1,23 @@
-import { join, relative } from "node:path";
-import type { ReleaseJson } from "../../../api/wire/release.ts";
+import { relative } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { configOf } from "../../export/print-config.ts";
 import { scopedName } from "../../names.ts";
-import { abbreviateNames, type Finding, flagsText } from "../../undo-checks/finding.ts";
+import { type Finding, flagsText } from "../../undo-checks/finding.ts";
 import type { BuildOutcome, Redeploy } from "./build-records.ts";
+import { hasComposeFiles, replay } from "./replay.ts";
 
-/** Whether the checkout has a file. The path is relative to the project's folder. */
-export type Exists = (path: string) => boolean;
-
-/** Reports if this deploy reads different compose files from the `last` deploy. Renamed files do not count. */
-export function changedComposeFiles(
-  last: Pick<ReleaseJson, "Files" | "Place"> | undefined,
-  { Files: files, Place }: Pick<ReleaseJson, "Files" | "Place">,
-  exists: Exists,
-): Finding[] {
-  if (!last?.Files.length) return [];
-  // The project may have moved within its repository, so make the recorded paths relative to its current folder.
-  const lastPlace = last.Place;
-  const areBothInGit = lastPlace?.RepositoryMarks.length && Place?.RepositoryMarks.length;
-  const lastFolder = areBothInGit
-    ? relative(`/${Place.FolderInRepository}`, `/${lastPlace.FolderInRepository}`)
-    : "";
-  const previous = last.Files.map((file) => (file === "-" ? file : join(lastFolder, file)));
-  const isSame =
-    previous.length === files.length &&
-    previous.every((file, index) => file === files[index] || !exists(file));
-  if (isSame) return [];
-  const text = `reads ${abbreviateNames(files)}, but the last deploy read ${abbreviateNames(previous)}; to do as before, give ${flagsText("-f", previous)}`;
-  return [{ kind: "sources", text }];
+/** Whether the project would differ if this deploy also read a compose file of the last one, as that has recorded it. */
+export function composeFileHasEffect({ reading, groups }: Redeploy, path: string): boolean {
+  const { inputs, context } = reading;
+  const { Files, Folder } = groups[0].inputs;
+  const recorded = Files.filter(({ Kind }) => Kind === "compose");
+  const file = recorded.find(({ Path }) => relative(Folder, Path) === path);
+  if (file === undefined || !hasComposeFiles(inputs)) return true;
+  const restored = file === recorded[0] ? [file, ...inputs.Files] : [...inputs.Files, file];
+  const [without, withFile] = [inputs.Files, restored].map((files) =>
+    configOf(replay({ ...inputs, Files: files }, context).model),
+  );
+  return !isDeepStrictEqual(without, withFile);
 }
 
 /** Reports services that are now built without a `--build-arg` that their previous build had. */

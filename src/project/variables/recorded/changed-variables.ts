@@ -7,8 +7,10 @@ import { dotenvsOf, isDotenvFile, isEnvFile, valuesIn, withoutNames } from "../e
 import { envFilePathsOf } from "../read-inputs.ts";
 import { fileFinder } from "../record-owners.ts";
 import {
+  type Cause,
   causeOf,
   type Deployer,
+  isShadowed,
   type VariableChange,
   variableFindings,
 } from "../source-findings.ts";
@@ -23,7 +25,6 @@ import {
   type VariableSource,
 } from "../sources.ts";
 import { type Redeploy, secretVariables } from "./build-records.ts";
-import type { Exists } from "./changed-sources.ts";
 import { type InputGroup, withStoredValues } from "./input-groups.ts";
 import { lostFiles } from "./lost-files.ts";
 import { differingServices, hasComposeFiles, replay, runtimePart, wholeService } from "./replay.ts";
@@ -37,118 +38,163 @@ interface Scope {
   readonly after: Definitions;
   readonly oldFiles: readonly EnvFileCopy[];
   readonly files: readonly EnvFileCopy[];
-  /** Whether the last deploy would have recorded this variable, had its files defined it. */
-  wasUsed(name: string): boolean;
-  readonly previousEnvFiles?: readonly string[];
 }
 
-type Change = VariableChange & { readonly oldValue: string | undefined };
+type Change = VariableChange & {
+  readonly oldValue: string | undefined;
+  /** The old value's file, if this deploy does not read it. */
+  readonly unreadFile: string | undefined;
+};
 
-/** Reports the values that this deploy would take from another source than before. `deployed` are full service names. */
-export function changedVariableSources(
+/** The checkout that deploys. Paths are relative to the project's folder. */
+export interface DeployingCheckout extends Pick<Deployer, "is"> {
+  /** Whether the stack's releases name no other checkout. */
+  readonly isSole: boolean;
+  exists(path: string): boolean;
+}
+
+/**
+ * Reports the values that this deploy would take from another source than before. `deployed` are full service names.
+ * `missedFiles` are the earlier `--env-file`s without which a value changes, and `shadowed` the variables that the
+ * shell takes over from a file.
+ */
+export function changedVariables(
   { reading, groups }: Redeploy,
   deployed: readonly string[],
-  deployer: Deployer,
-  exists: Exists,
-): Finding[] {
+  checkout: DeployingCheckout,
+): { findings: Finding[]; missedFiles: string[]; shadowed: string[] } {
   const { stack } = reading.context;
   const [last, ...earlier] = groups;
   const { inferredFiles } = reading;
   const lastInputs = inferredFiles ? { ...reading.inputs, Files: inferredFiles } : last.inputs;
   const hasRecord = lastInputs.Folder !== "";
-  if (!hasRecord) return [];
+  if (!hasRecord) return { findings: [], missedFiles: [], shadowed: [] };
+  const all = reading.model.services.map(({ name }) => scopedName(stack, name));
+  // Changes made with `skep env` since the last deploy are intentional, so apply them to the baseline.
+  const baselineOf = (inputs: InputsJson) => withStoredValues(stack, inputs, reading.inputs);
+  const deployer = deployerOf(checkout, baselineOf(lastInputs), reading, all);
   const findChanges = ({ inputs, services }: InputGroup) => {
     if (services.length === 0) return [];
-    // Changes made with `skep env` since the last deploy are intentional, so apply them to the baseline.
-    const previous = withStoredValues(stack, inputs, reading.inputs);
-    const reported = (scope: Scope) =>
-      changesIn(scope, deployer).flatMap((change) => {
-        const cause = causeOf(change, deployer);
-        return cause ? { ...change, cause } : [];
-      });
+    const previous = baselineOf(inputs);
+    const notable = (scope: Scope) =>
+      changesIn(scope, deployer)
+        .map((change) => ({ ...change, cause: causeOf(change, deployer) }))
+        .filter((change) => change.cause ?? change.unreadFile ?? isShadowed(change));
     return [
-      ...withEffect(reported(referenceScope(previous, reading, exists)), reading, services),
-      ...envFileScopes(previous, reading, services).flatMap(reported),
+      ...withEffect(notable(referenceScope(previous, reading)), reading, services),
+      ...envFileScopes(previous, reading, services).flatMap(notable),
     ];
   };
-  const all = reading.model.services.map(({ name }) => scopedName(stack, name));
   const isEarlier = (name: string) => earlier.some(({ services }) => services.includes(name));
-  const skipped = all.filter((name) => !deployed.includes(name));
-  const findings = variableFindings(stack, [
+  const changes = [
     ...findChanges({ inputs: lastInputs, services: deployed.filter((name) => !isEarlier(name)) }),
     ...earlier.flatMap(({ inputs, services }) =>
       findChanges({ inputs, services: services.filter((name) => deployed.includes(name)) }),
     ),
-    // The release stores this checkout's files, so they reach skipped services with a later deploy from elsewhere.
-    ...findChanges({ inputs: lastInputs, services: skipped }).filter(
-      ({ cause }) => cause === "private-file",
-    ),
-  ]);
+  ];
+  // The release stores this checkout's files for all services, also for those that it skips. So they are always compared
+  // with the last deploy's.
+  const isAboutOwnFile = ({ cause }: { cause: Cause | undefined }) =>
+    cause === "new-source" || cause === "overwritten";
+  const isWhole = earlier.length === 0 && all.every((name) => deployed.includes(name));
+  const ofAll = isWhole ? changes : findChanges({ inputs: lastInputs, services: all });
+  const reported = [
+    ...ofAll.filter(isAboutOwnFile),
+    ...changes.filter((change) => !isAboutOwnFile(change)),
+  ].flatMap(({ cause, ...change }) => (cause ? { ...change, cause } : []));
   // The baseline has today's store, so it does not show what a cleared store has taken from the running services.
   const lost = lostFiles(lastInputs, reading.inputs, reading).map(
     (path): Finding => ({
       kind: "variable",
       text: `has no values for ${path}, which the store no longer supplies; deploy with them, or store them again with \`skep env import\``,
-      isOptIn: true,
     }),
   );
-  return [...findings, ...lost];
+  return {
+    findings: [...variableFindings(stack, reported), ...lost],
+    missedFiles: changes.flatMap(({ unreadFile }) => unreadFile ?? []),
+    shadowed: changes.filter(isShadowed).map(({ name }) => name),
+  };
 }
 
-function changesIn(scope: Scope, deployer: Deployer): Change[] {
-  const { names, before, after, oldFiles, files } = scope;
-  const running = names.flatMap((name) => before(name)[0]?.source ?? []);
-  // Whether the running source `a` is `b`, a file or the shell of this checkout. The file may have been renamed.
-  const isSameSource = (a: VariableSource, b: VariableSource | undefined) =>
-    a.kind === "private" && b?.kind === "private"
-      ? deployer.is(a.checkout) && (a.path === b.path || !files.some(({ path }) => path === a.path))
-      : a.kind === "shell" && b?.kind === "shell" && deployer.wasLast;
+// The stack has had a private file if it supplies a running value. A checkout that nobody shares the stack with may bring
+// any file.
+function deployerOf(
+  { is, isSole, exists }: DeployingCheckout,
+  previous: InputsJson,
+  reading: Reading,
+  services: readonly string[],
+): Deployer {
+  const isShared = previous.Files.flatMap(({ Owner, LineOwners = {} }) => [
+    Owner,
+    ...Object.values(LineOwners),
+  ]).some((owner) => owner !== "" && owner !== gitOwner && !is(owner));
+  if (isSole && !isShared) return { is, hasSupplied: () => true };
+  const { model, inputs } = reading;
+  // Every checkout has a build token of its own.
+  const tokens = model.services.flatMap((service) => secretVariables(model, service));
+  const running = [referenceScope(previous, reading), ...envFileScopes(previous, reading, services)]
+    .flatMap(({ before, oldFiles }) =>
+      namesIn(oldFiles)
+        .filter((name) => isProjectVariable(name) && !tokens.includes(name))
+        .flatMap((name) => before(name)[0]?.source ?? []),
+    )
+    .flatMap((source) => (source.kind === "private" && is(source.checkout) ? source.path : []));
+  const pathsIn = ({ Files }: InputsJson) => Files.filter(isEnvFile).map(({ Path }) => Path);
+  // Pipes and temporary files, which are outside of the project, get a new path each time.
+  const isOutside = (path: string) => path.startsWith("../");
+  const isRenamed = (from: string, to: string) =>
+    !pathsIn(previous).includes(to) && (!exists(from) || (isOutside(from) && isOutside(to)));
+  const renamed = previous.Files.flatMap(({ Path, Owner }) =>
+    is(Owner) && !pathsIn(inputs).includes(Path) ? Path : [],
+  );
+  return {
+    is,
+    hasSupplied: (path) => running.includes(path) || renamed.some((old) => isRenamed(old, path)),
+  };
+}
+
+function changesIn({ names, before, after, files }: Scope, deployer: Deployer): Change[] {
   return names.flatMap((name) => {
     const [old, now] = [before(name)[0], after(name)[0]];
     if (old?.value === now?.value) return [];
     const oldPath = old?.source.kind === "shell" ? undefined : old?.source.path;
-    const isTracked = files.find(({ path }) => path === oldPath)?.copy?.Owner === gitOwner;
+    const file = files.find(({ path }) => path === oldPath);
     // A stored release may name a checkout as the source of a tracked file.
     const from: VariableSource | undefined =
-      old?.source.kind === "private" && isTracked
+      old?.source.kind === "private" && file?.copy?.Owner === gitOwner
         ? { kind: "git", path: old.source.path }
         : old?.source;
     const to = now?.source;
-    const isInOldFile = ({ source }: { source: VariableSource }) =>
-      source.kind !== "shell" && source.path === oldPath;
-    const isLineMissing = from?.kind === "private" && !after(name).some(isInOldFile);
-    const changedPath = to?.kind === "private" && !isLineMissing ? to.path : oldPath;
-    const owner = oldFiles.find(({ path }) => path === changedPath)?.copy?.Owner;
-    // An empty file has no owner, and neither has one that was inferred from a release without inputs.
-    const isForeign = owner
-      ? owner !== gitOwner && !deployer.is(owner)
-      : owner === "" && from?.kind === "private";
+    const isLineMissing =
+      from?.kind === "private" &&
+      !after(name).some(({ source }) => source.kind !== "shell" && source.path === oldPath);
+    const isOwnValue = to?.kind === "private" && deployer.is(to.checkout);
+    const lackingFile = isLineMissing ? file?.path : undefined;
     return {
       name,
       from,
       to,
+      ownFile: isOwnValue ? to.path : lackingFile,
       oldValue: old?.value,
-      isKnownSource: running.some((source) => isSameSource(source, to)),
-      isLineMissing,
-      replacesForeignFile: isForeign && scope.wasUsed(name),
-      previousEnvFiles: oldPath && !(now && isInOldFile(now)) ? scope.previousEnvFiles : undefined,
+      unreadFile: oldPath && !file && to?.kind !== "shell" ? oldPath : undefined,
     };
   });
 }
 
+function namesIn(files: readonly EnvFileCopy[]): string[] {
+  return [...new Set(files.flatMap(({ copy }) => [...valuesIn(copy?.Text ?? "").keys()]))];
+}
+
 // The variables of references such as `${NAME}`.
-function referenceScope(previous: InputsJson, reading: Reading, exists: Exists): Scope {
+function referenceScope(previous: InputsJson, reading: Reading): Scope {
   const oldFiles = interpolationFiles(previous);
   const files = interpolationFiles(reading.inputs);
-  const [oldPaths, paths] = [oldFiles.map(({ path }) => path), files.map(({ path }) => path)];
   return {
     names: [...reading.referenced].filter(isProjectVariable),
     before: referenceDefinitions(previous, oldFiles),
     after: referenceDefinitions(reading.inputs, files),
     oldFiles,
     files,
-    wasUsed: (name) => previous.Files.some(({ Text }) => Text.includes(name)),
-    ...(!areSameEnvFiles(oldPaths, paths, exists) && { previousEnvFiles: oldPaths }),
   };
 }
 
@@ -164,16 +210,12 @@ function envFileScopes(
   const scopeOf = (paths: readonly string[], isUsed: (name: string) => boolean): Scope => {
     const oldFiles = paths.map((path) => ({ path, copy: findPrevious("env", path) }));
     const files = paths.map((path) => ({ path, copy: findCurrent("env", path) }));
-    const names = [...oldFiles, ...files].flatMap(({ copy }) => [
-      ...valuesIn(copy?.Text ?? "").keys(),
-    ]);
     return {
-      names: [...new Set(names)].filter(isUsed),
+      names: namesIn([...oldFiles, ...files]).filter(isUsed),
       before: fileDefinitions(previous, oldFiles),
       after: fileDefinitions(inputs, files),
       oldFiles,
       files,
-      wasUsed: () => true,
     };
   };
   const users = envFileUsers.map((service) => ({
@@ -216,21 +258,6 @@ function withEffect<T extends Change>(
       differingServices(context.stack, services, [old, model], part).length > 0
     );
   });
-}
-
-// Pipes and temporary files get a new path each time, so a vanished path outside the project matches any outside path.
-function areSameEnvFiles(
-  previous: readonly string[],
-  files: readonly string[],
-  exists: Exists,
-): boolean {
-  const isOutside = (path = "") => path.startsWith("../");
-  return isDeepStrictEqual(
-    previous.map((path, index) =>
-      isOutside(path) && isOutside(files[index]) && !exists(path) ? files[index] : path,
-    ),
-    files,
-  );
 }
 
 function withValue(inputs: InputsJson, name: string, value: string | undefined): InputsJson {

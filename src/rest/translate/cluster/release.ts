@@ -120,6 +120,7 @@ export function readReleaseOptions(
   identity: WhoAmIJson | undefined,
 ): CreateReleaseRequestInput {
   const place = body.object("Place");
+  const facts = body.object("CheckoutFacts");
   const files = body.texts("Files");
   if (files.length > filesMax) throw body.invalidField("Files", `there are more than ${filesMax}`);
   return {
@@ -139,6 +140,13 @@ export function readReleaseOptions(
       }),
     },
     revision: shortText(body, "Revision"),
+    ...(facts && {
+      checkoutFacts: {
+        lineage: shortText(facts, "Lineage"),
+        goneFiles: facts.texts("GoneFiles"),
+        ineffectiveFiles: facts.texts("IneffectiveFiles"),
+      },
+    }),
     untouchedServices: body.texts("Untouched"),
     ignoresTraffic: body.flag("IgnoreTraffic"),
     imageVolumes: body.objects("ImageVolumes", (item) => ({

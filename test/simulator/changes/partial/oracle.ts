@@ -232,6 +232,8 @@ export class Oracle {
       const [old = {}, actual] = [before[name]?.values, after[name]?.values];
       for (const [source, corrected] of differingSources(inputs, given)) {
         if (!differingSources(last, given).has(source)) continue;
+        // Adding a file is no slip.
+        if (source === overrideFile && given.hasOverride) continue;
         // A return to the stored value is what `env set` has asked for.
         if (source in this.stored && !(source in given.shell)) continue;
         // Giving a variable its first value, as in `TAG=2 skep deploy`, is an ordinary deploy.

@@ -121,7 +121,7 @@ export class PartialPlay {
     const args = Object.entries(inputs.buildArgs).map((entry) => entry.join("="));
     const line = ["deploy", flags, flag ?? [], args, action.named ?? []].flat().join(" ");
     forcedBuilds.clear();
-    const outcome = await this.#skep(action.named ? "partial deploy" : "deploy", line, {
+    const outcome = await this.#answering(action.named ? "partial deploy" : "deploy", line, {
       user,
       shell: inputs.shell,
     });
@@ -170,7 +170,7 @@ export class PartialPlay {
       values = valuesIn(this.#ground, leader.store.view().get("service", ID)?.spec?.task);
     };
     const verb = builds ? "run --build" : "run";
-    const outcome = await this.#skep(verb, `service ${verb} ${flags} ${service} true`, {
+    const outcome = await this.#answering(verb, `service ${verb} ${flags} ${service} true`, {
       shell: { ...inputs.shell, COMPOSE_ENV_FILES },
     });
     this.#oracle.checkRun(service, values, builds ? inputs : undefined, outcome);
@@ -204,6 +204,22 @@ export class PartialPlay {
         );
     }
     this.#oracle.checkPending(pending, this.#services);
+  }
+
+  // Runs a command that reads the project. If it is refused for a file that it leaves out, runs it with the answer.
+  async #answering(event: string, line: string, options: CommandOptions): Promise<Outcome> {
+    const refusal = /add `((?:--accept file:[^ `]+ ?)+)`/;
+    const outcome = await this.#skep(event, line, { ...options, refusal });
+    if (!outcome.isRefused) return outcome;
+    const flags = refusal.exec(outcome.output)?.[1] ?? "";
+    const given = `${line} ${options.shell?.["COMPOSE_ENV_FILES"]}`;
+    for (const [, path] of flags.matchAll(/file:(\S+)/g))
+      assert.ok(
+        !given.includes(`/${path}`),
+        `a command is refused for a file that it has: ${path}`,
+      );
+    this.events.push("accepted file");
+    return await this.#skep(event, line.replace(" --file", ` ${flags} --file`), options);
   }
 
   async #skep(

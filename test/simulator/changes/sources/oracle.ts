@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { Values } from "../../../support/changes/project.ts";
+import type { User } from "../../../support/changes/steps.ts";
 import { accessRule, type SourcesAction } from "./scenario.ts";
 
 // Each value begins with its origin: "git", "live" (production's `.env`), "set", "dev" (a colleague's `.env`) or "shell".
@@ -30,6 +31,27 @@ export function checkValues(before: Production, after: Production, request: Requ
       `a value has ${value ? "reached" : "left"} production unasked: ${name}=${value ?? before.env[name]}`,
     );
   }
+}
+
+/** A deploy brings the first development value only with an answer that names its file. */
+export function checkAnswered(before: Production, after: Production, line: string): void {
+  if (runsFrom(before, "dev") || !runsFrom(after, "dev")) return;
+  assert.match(
+    line,
+    /--accept values:\.env/,
+    "a new source has reached production without an answer",
+  );
+}
+
+/** By default, a deploy is refused only for a private file, and not for one that supplies production. */
+export function checkRefusal(
+  flags: string,
+  { refuses, user, production }: { refuses: boolean; user: User; production: Production },
+): void {
+  if (refuses) return;
+  assert.equal(flags, "--accept values:.env", "a harmless command is refused");
+  const isNewSource = user === "owner" || (user === "colleague" && !runsFrom(production, "dev"));
+  assert.ok(isNewSource, `a known source is refused: ${user}`);
 }
 
 /** Clearing the store never brings a development value that has not run before. `everRan` has entries `NAME=value`. */
@@ -77,4 +99,8 @@ export function checkListing({ env }: Production, sources: Values): void {
       patterns[value.replace(/-.*/, "")] ?? /^never$/,
       `env ls has a wrong source: ${name}=${value} from "${sources[name]}"`,
     );
+}
+
+function runsFrom({ env }: Production, origin: string): boolean {
+  return Object.values(env).some((value) => value.startsWith(origin));
 }

@@ -10,9 +10,11 @@ import type { User } from "../../../support/changes/steps.ts";
 import { writeFiles } from "../../../support/folders.ts";
 import type { SimGround } from "../ground.ts";
 import {
+  checkAnswered,
   checkFallbacks,
   checkListing,
   checkMigrations,
+  checkRefusal,
   checkRoute,
   checkValues,
   type Production,
@@ -28,8 +30,8 @@ import {
 
 type AsksFor = Request["asksFor"];
 
-/** The guard refuses with this advice. */
-const refusal = /--on-undo warn/;
+/** A refusal names the flags that answer it. */
+const answers = /add `(--accept [^`]+)`/;
 
 /** Runs a team's deploys, imports, hotfixes and rollbacks, and checks what reaches production after each. */
 export class SourcesPlay {
@@ -124,12 +126,12 @@ export class SourcesPlay {
   async #hotfix({ via, names, insists }: SourcesAction & { kind: "hotfix" }): Promise<void> {
     const origin = via === "file" ? "dev" : "shell";
     const values = Object.fromEntries(names.map((name) => [name, `${origin}-${this.#count}`]));
-    // Whoever has accepted values from this source before has been told.
+    // The shell's values are asked for. So are those of a file that supplies production already.
     const isAccepted = Object.values(this.#production.env).some((value) =>
       value.startsWith(origin),
     );
     const asksFor: AsksFor = (name, value) =>
-      isAccepted &&
+      (via === "shell" || isAccepted) &&
       (value === values[name] || Boolean(this.#production.env[name]?.startsWith(origin)));
     await this.#push({ migration: this.#count });
     if (via === "file") this.#writeDotenv("colleague", values);
@@ -203,16 +205,17 @@ export class SourcesPlay {
     if (exitCode !== 0) {
       assert.deepEqual(after, before, "a failed command has changed production");
       if (mayFail.test(output)) return false;
-      assert.match(output, refusal, "a sound command fails");
+      const flags = answers.exec(output)?.[1]?.replaceAll("'", "");
+      assert.ok(flags, `a sound command fails: ${output}`);
+      checkRefusal(flags, { ...this.#scenario.project, user, production: before });
       this.events.push("refusal");
-      return (
-        insists && (await this.#run(kind, user, `${line} --on-undo warn`, asksFor, false, mayFail))
-      );
+      return insists && (await this.#run(kind, user, `${line} ${flags}`, asksFor, false, mayFail));
     }
     const request = { kind, asksFor, warnings: [...warnings, ...this.#pendingWarnings] };
     if (kind === "deploy") this.#pendingWarnings = [];
     else if (output.includes("no release was made")) this.#pendingWarnings.push(...warnings);
     checkValues(before, after, request);
+    if (kind === "deploy") checkAnswered(before, after, line);
     checkFallbacks(after, request, this.#everRan);
     checkRoute(before, after, request);
     checkMigrations(before, after, request);
@@ -220,7 +223,7 @@ export class SourcesPlay {
     for (const entry of Object.entries(after.env)) this.#everRan.add(entry.join("="));
     checkListing(after, await this.#listed("Source"));
     if (/last ran as another version, so/.test(output)) this.events.push("held migration");
-    if (/this deploy adds/.test(output)) this.events.push("added value");
+    if (line.includes("--accept values:")) this.events.push("accepted source");
     return true;
   }
 

@@ -25,11 +25,9 @@ export const identifyProjectFolder: typeof commits.identifyProjectFolder = async
 });
 
 export const lineageOf: typeof commits.lineageOf = async (folder, running) => ({
-  head: hashIn(folder),
   time: 1 + (heads.get(folder) ?? 0),
   ancestors: Array.from({ length: heads.get(folder) ?? 0 }, (_, at) =>
     hashOf(at).slice(0, 12),
   ).reverse(),
-  isShallow: false,
-  running: running <= hashIn(folder) ? "before" : "apart",
+  position: running <= hashIn(folder) ? "ahead" : "diverged",
 });

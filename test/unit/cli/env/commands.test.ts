@@ -46,8 +46,8 @@ describe("the variables of a stack", () => {
       if (isOld) await shop.dropInputs();
       const bob = checkout(compose, { ".env": files[".env"].replace("hunter1", "hunter2") });
       assert.match(
-        await shop.skep(`deploy ${bob} --on-undo refuse`, 1),
-        /takes PW.* from the private \.env, which the last deploy took from \.env of /,
+        await shop.skep(`deploy ${bob}`, 1),
+        /changes PW.* with this checkout's private \.env.*--accept values:\.env/s,
       );
       await isUnchanged(ci);
     });
@@ -65,7 +65,7 @@ describe("the variables of a stack", () => {
     await shop.env("unset ROOT_PW");
     await isUnchanged(ci);
     assert.deepEqual(shop.container("shop_db")?.env, ["PW=hunter1"]);
-    await shop.skep(`deploy ${checkout(compose, { ".env": "" })}`);
+    await shop.skep(`deploy ${checkout(compose, { ".env": "" })} --accept values:.env`);
     assert.deepEqual(shop.container()?.args, ["serve", "changeme"]);
   });
 

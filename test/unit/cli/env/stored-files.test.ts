@@ -49,7 +49,7 @@ describe("the stored env files of a stack", () => {
   it("keep the order of several --env-file", async () => {
     const flags = checkout(`services: { web: { ${idle}, hostname: $DB } }`, files);
     await shop.skep(
-      `deploy ${flags} --env-file ${fileIn(flags, ".env")} --env-file ${fileIn(flags, ".env.production")}`,
+      `deploy ${flags} --env-file ${fileIn(flags, ".env")} --env-file ${fileIn(flags, ".env.production")} --accept values:.env.production`,
     );
     assert.match(await store(".env"), /No service changes/);
     assert.equal(shop.container()?.hostname, "live-db");

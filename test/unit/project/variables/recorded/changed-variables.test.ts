@@ -1,6 +1,6 @@
+import { isOwnSource, isSoleCheckout } from "../../../../../src/project/checkout/checkout.ts";
 import { noInputs } from "../../../../../src/project/variables/changed-inputs.ts";
-import { changedVariableSources } from "../../../../../src/project/variables/recorded/changed-variables.ts";
-import { deployerOf } from "../../../../../src/project/variables/source-findings.ts";
+import { changedVariables } from "../../../../../src/project/variables/recorded/changed-variables.ts";
 import { table } from "../../../../support/tables.ts";
 import { type Deploy, inputsAfter, readDeploy, services } from "./deploys.ts";
 
@@ -9,28 +9,29 @@ const releasesMax = 3;
 
 type Deploys = readonly (Deploy & { readonly only?: string[] })[];
 
-// The findings of the last of these deploys.
-function findingsOf(deploys: Deploys) {
+// What the last of these deploys changes.
+function changesOf(deploys: Deploys) {
   const [earlier, now = {}] = [deploys.slice(0, -1), deploys.at(-1)];
   const last = inputsAfter(earlier);
-  const releases = earlier
-    .slice(-releasesMax)
-    .toReversed()
-    .map(({ by = "ann" }) => ({
-      State: "deployed" as const,
-      Place: { Folder: by, FolderInRepository: "", RepositoryMarks: [] },
-    }));
-  return changedVariableSources(
+  const releases = earlier.slice(-releasesMax).map(({ by = "ann" }) => ({
+    State: "deployed" as const,
+    Place: { Folder: by, FolderInRepository: "", RepositoryMarks: [] },
+  }));
+  const checkout = { name: now.by ?? "ann", repoRoot: "/p" };
+  return changedVariables(
     { reading: readDeploy(now, last), groups: [{ services, inputs: last ?? noInputs }] },
     now.only ?? services,
-    deployerOf({ name: now.by ?? "ann", repoRoot: "/p" }, releases, last?.Files ?? []),
-    () => false,
+    {
+      is: (name) => isOwnSource(checkout, name),
+      isSole: isSoleCheckout(checkout, releases),
+      exists: (path) => now.files?.[path] !== undefined,
+    },
   );
 }
 
 const textsOf = (deploys: Deploys) =>
-  findingsOf(deploys)
-    .map(({ text }) => text)
+  changesOf(deploys)
+    .findings.map(({ name = "notice", text }) => `${name} ${text}`)
     .join("\n");
 
 const dotenv = (text: string, by = "ann") => ({ by, files: { ".env": text } });
@@ -39,86 +40,40 @@ const envFile = (path: string, text: string) => ({ envFile: path, files: { [path
 const ci = { by: "CI:/1" };
 const imported = { imported: { ".env": "TAG=5", "api.env": "A=live" } };
 
-table("the guard reports", textsOf, {
-  "a forgotten env file": [
-    [envFile("prod.env", "DB=a"), dotenv("DB=b")],
-    /^takes DB from the private \.env, which the last deploy took from prod\.env of ann; to do as before, give `--env-file prod\.env`$/,
-  ],
-  "a forgotten env file for which Git has a default": [
-    [envFile("prod.env", "DB=a"), envFile("git-dev.env", "DB=b")],
-    /^takes DB from git-dev\.env in Git/,
-  ],
-  "a variable that only CI's shell has": [[{ shell: { DB: "a" } }, {}], /^has no value for DB/],
-  "a shell that overrides a file": [
-    [dotenv("DB=a"), { shell: { DB: "b" } }],
-    /^takes DB from the shell.*run `unset DB`$/,
-  ],
-  "a shell that overrides the store": [
-    [
-      { ...ci, stored: { DB: "a" } },
-      { stored: { DB: "a" }, shell: { DB: "b" } },
-    ],
-    /^takes DB from the shell, which the last deploy took from the store/,
-  ],
-  "a value that a colleague's shell adds": [
-    [ci, { shell: { DB: "a" } }],
-    /^adds DB from the shell/,
-  ],
-  "that also beside one that CI's shell gives": [
-    [{ ...ci, shell: { TAG: "2" } }, { shell: { TAG: "3", DB: "a" } }],
-    /^adds DB from the shell;/,
-  ],
-  "a forgotten shell variable that an import also has": [
-    [{ ...imported, ...ci, shell: { TAG: "7" } }, imported],
-    /^takes TAG from the imported \.env, which the last deploy took from the shell/,
-  ],
-  "a forgotten env file whose variable an import also has": [
-    [
-      { ...imported, ...envFile("prod.env", "TAG=7") },
-      { ...imported, ...dotenv("TAG=5") },
-    ],
-    /^takes TAG from the imported \.env.*--env-file/,
-  ],
-  "the replacement of a file that is older than all retained releases": [
-    [apiEnv("A=1"), ci, ci, ci, apiEnv("A=2\nDEBUG=1", "CI:/1")],
-    /^takes A .*\nadds DEBUG/,
-  ],
-  "a colleague's line that a commit uncovers": [
-    [
-      { by: "bob", files: { "api.env": "A=dev", "git-last.env": "A=0" } },
-      { ...ci, files: { "git-last.env": "" } },
-    ],
-    /^takes A from api\.env of bob, which the last deploy took from git-last\.env in Git; to choose/,
-  ],
-  "a deploy without the values of an import that has been removed": [
-    [{ ...ci, imported: { ".env": "TAG=5" } }, ci],
-    /^has no values for \.env, which the store no longer supplies/,
-  ],
+table("an answer is needed for", textsOf, {
   "a colleague's other value": [
     [dotenv("DB=a"), dotenv("DB=b", "bob")],
-    /^takes DB from the private \.env, .* of ann; to keep what runs, deploy without your \.env$/,
+    /^values:\.env changes DB with this checkout's private \.env, .*; to keep what runs, deploy without your \.env$/,
   ],
   "a colleague's other default": [
     [apiEnv(`A=\${X:-1}`), apiEnv(`A=\${X:-2}`, "bob")],
-    /^takes A from the private api\.env/,
+    /^values:api\.env changes A /,
   ],
   "a line that a colleague's file lacks": [
     [apiEnv("A=1\nB=1"), apiEnv("A=1", "bob")],
-    /^has no value for B.*deploy without your api\.env$/,
+    /^values:api\.env changes B /,
   ],
   "such a line also if Git has a default": [
     [
       { files: { "git.env": "A=0", "api.env": "A=1" } },
       { by: "bob", files: { "git.env": "A=0", "api.env": "" } },
     ],
-    /^takes A from git\.env in Git.*deploy without your api\.env$/,
+    /^values:api\.env changes A /,
+  ],
+  "a checkout that has deployed without the file before": [
+    [ci, {}, apiEnv("DEBUG=1")],
+    /^values:api\.env changes DEBUG /,
+  ],
+  "the replacement of a file that is older than all retained releases": [
+    [apiEnv("A=1"), ci, ci, ci, apiEnv("A=2\nDEBUG=1", "CI:/1")],
+    /^values:api\.env changes A, DEBUG [^\n]*$/,
   ],
   "what a development file adds to an import": [
     [
       { ...imported, ...ci },
       { ...imported, files: { ".env": "TAG=dev\nDB=dev", "api.env": "A=dev\nDEBUG=1" } },
     ],
-    /^adds DB from the private \.env;.*\nadds DEBUG from the private api\.env; [^\n]*$/,
+    /^values:\.env changes DB .*\nvalues:api\.env changes DEBUG [^\n]*$/,
   ],
   "that also if the checkout has deployed overridden lines before": [
     [
@@ -126,19 +81,53 @@ table("the guard reports", textsOf, {
       { ...imported, ...ci },
       { ...imported, ...apiEnv("A=dev\nDEBUG=1") },
     ],
-    /^adds DEBUG/,
+    /^values:api\.env changes DEBUG /,
+  ],
+  "a file that has only supplied a build's token": [
+    [ci, dotenv("KEY=mine"), dotenv("KEY=mine\nDB=dev")],
+    /^values:\.env changes DB /,
+  ],
+  "a second file of a checkout that shares the stack": [
+    [dotenv("DB=a"), ci, { files: { ".env": "DB=a", "api.env": "DEBUG=1" } }],
+    /^values:api\.env changes DEBUG /,
   ],
   "a private file that overrides Git": [
     [{ ...ci, files: { "git.env": "A=0" } }, { files: { "git.env": "A=0", "api.env": "A=1" } }],
-    /^takes A from the private api\.env, which the last deploy took from git\.env in Git/,
+    /^values:api\.env changes A /,
+  ],
+  "a private file in place of CI's shell": [
+    [{ ...ci, shell: { DB: "a" } }, dotenv("DB=dev")],
+    /^values:\.env changes DB /,
   ],
   "a private file that is stored for a service that the deploy skips": [
     [apiEnv("A=1"), { ...apiEnv("A=2", "bob"), only: ["s_web"] }],
-    /^takes A/,
+    /^values:api\.env changes A /,
+  ],
+});
+
+table("a notice tells of", textsOf, {
+  "a variable that only the last shell had": [
+    [{ shell: { DB: "a" } }, {}],
+    /^notice has no value for DB/,
+  ],
+  "a forgotten shell variable that an import also has": [
+    [{ ...imported, ...ci, shell: { TAG: "7" } }, imported],
+    /^notice takes TAG from the imported \.env, which the last deploy took from the shell/,
+  ],
+  "a colleague's line that a commit uncovers": [
+    [
+      { by: "bob", files: { "api.env": "A=dev", "git-last.env": "A=0" } },
+      { ...ci, files: { "git-last.env": "" } },
+    ],
+    /^notice takes A from api\.env of bob, which the last deploy took from git-last\.env in Git; to choose/,
+  ],
+  "a deploy without the values of an import that has been removed": [
+    [{ ...ci, imported: { ".env": "TAG=5" } }, ci],
+    /^notice has no values for \.env, which the store no longer supplies/,
   ],
   "a line of which a colleague has changed only a neighbour": [
     [apiEnv("A=1\nB=1"), apiEnv("A=2\nB=1", "bob"), apiEnv("A=2\nB=2", "bob")],
-    /^takes B .* of ann;/,
+    /^notice takes B .* of ann;/,
   ],
 });
 
@@ -146,6 +135,10 @@ const passes = (...deploys: Deploys) => [deploys, ""] as const;
 
 table("the guard passes", textsOf, {
   "the first deploy": passes(dotenv("DB=a")),
+  "the first file of the only checkout": passes({}, {}, dotenv("DB=a")),
+  "a renamed file": passes(envFile("a.env", "DB=a"), ci, envFile("b.env", "DB=b")),
+  "a shell that overrides a file": passes(dotenv("TAG=a"), { ...ci, shell: { TAG: "b" } }),
+  "a value that a colleague's shell adds": passes(ci, { shell: { TAG: "a" } }),
   "an edited file": passes(dotenv("DB=a"), ci, dotenv("DB=b")),
   "a line that is added to a file in use": passes(apiEnv("A=1"), ci, apiEnv("A=1\nB=1")),
   "a line that its owner removes": passes(apiEnv("A=1\nB=1"), ci, apiEnv("A=1")),
@@ -191,42 +184,33 @@ table("the guard passes", textsOf, {
   "temporary files": passes(envFile("../t1", "DB=a"), envFile("../t2", "DB=b")),
 });
 
-const stored = { stored: { DB: "a" } };
+table("the env files that a deploy misses", (deploys: Deploys) => changesOf(deploys).missedFiles, {
+  "include a forgotten one": [[envFile("prod.env", "DB=a"), dotenv("DB=b")], ["prod.env"]],
+  "include one for which Git has a default": [
+    [envFile("prod.env", "DB=a"), envFile("git-dev.env", "DB=b")],
+    ["prod.env"],
+  ],
+  "include one whose variable an import also has": [
+    [
+      { ...imported, ...envFile("prod.env", "TAG=7") },
+      { ...imported, ...dotenv("TAG=5") },
+    ],
+    ["prod.env"],
+  ],
+  "exclude one whose values stay": [[envFile("prod.env", "DB=a"), dotenv("DB=a")], []],
+  "exclude one that the release supplies": [[envFile("prod.env", "DB=a"), ci], []],
+  "exclude one that only skipped services use": [
+    [envFile("prod.env", "DB=a"), { ...dotenv("DB=b"), only: ["s_api"] }],
+    [],
+  ],
+});
 
 table(
-  "the mildest setting that refuses",
-  (deploys: Deploys) =>
-    findingsOf(deploys).map(({ isOptIn }) => (isOptIn ? "refuse-all" : "refuse")),
+  "the variables that the shell takes over",
+  (deploys: Deploys) => changesOf(deploys).shadowed,
   {
-    "a forgotten env file": [[envFile("prod.env", "DB=a"), dotenv("DB=b")], ["refuse"]],
-    "a forgotten shell variable": [[{ shell: { DB: "a" } }, {}], ["refuse"]],
-    "a shell that overrides a file": [[dotenv("DB=a"), { shell: { DB: "b" } }], ["refuse"]],
-    "a colleague's other value": [[dotenv("DB=a"), dotenv("DB=b", "bob")], ["refuse"]],
-    "a colleague's further line": [[apiEnv("A=1"), apiEnv("A=1\nB=1", "bob")], ["refuse"]],
-    "a colleague's missing line": [[apiEnv("A=1\nB=1"), apiEnv("A=1", "bob")], ["refuse"]],
-    "a colleague's first private file": [[ci, apiEnv("A=1")], ["refuse-all"]],
-    "a line that a file adds to an import": [
-      [
-        { ...imported, ...ci },
-        { ...imported, ...apiEnv("A=dev\nDEBUG=1") },
-      ],
-      ["refuse-all"],
-    ],
-    "a colleague's line in the file that one has changed last": [
-      [apiEnv("A=1\nB=1"), apiEnv("A=2\nB=1", "bob"), apiEnv("A=2\nB=2", "bob")],
-      ["refuse-all"],
-    ],
-    "a value that the shell adds": [[ci, { shell: { DB: "a" } }], ["refuse-all"]],
-    "a shell that overrides the store": [
-      [
-        { ...ci, ...stored },
-        { ...stored, shell: { DB: "b" } },
-      ],
-      ["refuse-all"],
-    ],
-    "the loss of a removed import": [
-      [{ ...ci, imported: { ".env": "TAG=5" } }, ci],
-      ["refuse-all"],
-    ],
+    "include one from a file": [[dotenv("DB=a"), { shell: { DB: "b" } }], ["DB"]],
+    "exclude one from the last shell": [[{ shell: { TAG: "2" } }, { shell: { TAG: "3" } }], []],
+    "exclude a new one": [[ci, { shell: { TAG: "3" } }], []],
   },
 );

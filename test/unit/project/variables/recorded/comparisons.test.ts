@@ -1,7 +1,7 @@
 import { noContext } from "../../../../../src/project/semantics/draft.ts";
 import { readCheckout } from "../../../../../src/project/variables/read-checkout.ts";
 import { secretVersions } from "../../../../../src/project/variables/recorded/build-records.ts";
-import { changedComposeFiles } from "../../../../../src/project/variables/recorded/changed-sources.ts";
+import { composeFileHasEffect } from "../../../../../src/project/variables/recorded/changed-sources.ts";
 import type { InputGroups } from "../../../../../src/project/variables/recorded/input-groups.ts";
 import { pendingVariables } from "../../../../../src/project/variables/recorded/pending.ts";
 import { table } from "../../../../support/tables.ts";
@@ -45,28 +45,24 @@ function groupsOf(deployed: Sources): InputGroups {
 }
 
 table(
-  "the guard, of compose files,",
-  ([last, now, existing = last]: [string[], string[], string[]?]) =>
-    changedComposeFiles({ Files: last }, { Files: now }, (path) => existing.includes(path)).length,
+  "a compose file that is left out",
+  (Text: string | undefined) => {
+    const reading = read({});
+    const recorded = Text === undefined ? [] : [{ Kind: "compose", Path: "/p/b", Text, Owner: "" }];
+    const inputs = { ...reading.inputs, Files: [...reading.inputs.Files, ...recorded] };
+    return composeFileHasEffect({ reading, groups: [{ services, inputs }] }, "b");
+  },
   {
-    "passes the same": [
-      [
-        ["a", "b"],
-        ["a", "b"],
-      ],
-      0,
+    "matters if it sets something": ["services: { web: { user: www } }", true],
+    "matters if it only has a build argument": [
+      "services: { api: { build: { args: [A=1] } } }",
+      true,
     ],
-    "passes a renamed one": [[["a"], ["b"], ["b"]], 0],
-    "passes a release that names none": [[[], ["a"]], 0],
-    "names a forgotten one": [[["a", "b"], ["a"]], 1],
-    "names one that this checkout lacks": [[["a", "b"], ["a"], ["a"]], 1],
-    "names a further one": [[["a"], ["a", "b"]], 1],
-    "names another order": [
-      [
-        ["a", "b"],
-        ["b", "a"],
-      ],
-      1,
+    "matters if it is not recorded": [undefined, true],
+    "does not matter if it is empty": ["services: {}", false],
+    "does not matter if the others say the same": [
+      "services: { web: { environment: [DB] } }",
+      false,
     ],
   },
 );
