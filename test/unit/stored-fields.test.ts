@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { schema } from "../../src/gen/schema.ts";
-import type { Feature } from "../../src/model/features/features.ts";
+import { type Feature, routeInheritance } from "../../src/model/features/features.ts";
 import { previousRelease, releases } from "../support/released/released-build.ts";
 import { type StoredFields, storedFieldsOf } from "../support/released/stored-fields.ts";
 import { releasedFolder } from "../support/testdata.ts";
@@ -14,7 +14,9 @@ import { releasedFolder } from "../support/testdata.ts";
 type Rule = { readonly feature: Feature } | { readonly ifLost: string };
 
 /** The fields and enum values that the previous release lacks. The rule of a field covers the new messages below it. */
-const rules: Record<string, Rule> = {};
+const rules: Record<string, Rule> = {
+  "Service.inheritance": { feature: routeInheritance },
+};
 
 describe("the stored fields", () => {
   const stored = storedFieldsOf(schema);

@@ -8,8 +8,10 @@ export interface RouteJson {
   Path: string;
   /** 0 for a redirect. */
   Port: number;
-  /** As they are written, such as "sticky". */
+  /** Those in effect, such as "sticky". */
   Options: string[];
+  /** Where the inherited options come from, such as "login from shop.example.com". */
+  Inherited?: string;
   ServiceID: string;
   ServiceName: string;
   Stack: string;

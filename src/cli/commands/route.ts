@@ -56,7 +56,8 @@ async function list(session: Session, options: ListingFlags): Promise<void> {
     `${route.Problem === "" ? listeningProxies : 0}/${Proxies.length}`,
     issuerText(route.Certificate),
     route.Certificate?.ExpiresAt.slice(0, "YYYY-MM-DD".length) ?? "",
-    [...(route.Maintenance ? ["MAINTENANCE"] : []), ...route.Options].join(","),
+    [...(route.Maintenance ? ["MAINTENANCE"] : []), ...route.Options].join(",") +
+      (route.Inherited ? ` (${route.Inherited})` : ""),
   ]);
   printList(session, columns, rows, options);
   for (const { Host, Path, ServiceName, Problem } of Routes) {

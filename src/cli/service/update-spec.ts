@@ -4,7 +4,7 @@ import { defined } from "../../base/defined.ts";
 import { withKeepSource } from "../../project/values/keep-source.ts";
 import { changedLabels, changedOptional } from "../../project/values/lists.ts";
 import { parsePortRequests } from "../../project/values/ports.ts";
-import { withRoutes } from "../../project/values/route-flags.ts";
+import { withUpdatedRoutes } from "../../project/values/route-flags.ts";
 import { withSkepLabels } from "../../project/values/skep-labels.ts";
 import { parseChoice, parseCommandLine, parseCount } from "../../project/values/values.ts";
 import { isSamePublishedPort, withAddedPorts } from "../rollout/bound-ports.ts";
@@ -52,7 +52,7 @@ export function updatedSpec(
     changedLabels(spec.Labels, "label", flags.labelAdd, flags.labelRm),
     flags,
   );
-  spec.Labels = withRoutes(spec.Labels, "--route-add", flags.routeAdd, flags.routeRm);
+  spec.Labels = withUpdatedRoutes(spec.Labels, flags.routeAdd, flags.routeRm);
   if (flags.replicas !== undefined) setReplicas(spec, parseCount("--replicas", flags.replicas));
   changeEndpoint(spec, flags);
   applyUpdateFlags(spec, flags);

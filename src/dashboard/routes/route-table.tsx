@@ -39,7 +39,12 @@ export function RouteTable({ routes, proxies }: Props) {
       </>
     ),
     Expires: ({ Certificate }) => (Certificate ? timeText(Certificate.ExpiresAt) : none),
-    Options: ({ Options }) => <Tags texts={Options} />,
+    Options: ({ Options, Inherited }) => (
+      <>
+        <Tags texts={Options} />
+        {Inherited && <p class="note">{Inherited}</p>}
+      </>
+    ),
     Traffic: MetricsLink,
   };
   return (

@@ -1,3 +1,4 @@
+import { routesIn } from "../../api/syntax/service-labels.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { baselineFeatures } from "./baseline.ts";
@@ -12,8 +13,16 @@ export interface Feature {
   readonly isNeededBy?: (task: Task) => boolean;
 }
 
+export const routeInheritance: Feature = {
+  name: "route-inheritance",
+  title: "inherited logins and address lists of routes",
+  // A node that does not know these values takes the whole label for malformed.
+  isNeededBy: ({ serviceAnnotations }) =>
+    /,\s*(allow|deny|rate)=off\b/.test(routesIn(serviceAnnotations?.labels) ?? ""),
+};
+
 /** The features that are newer than the previous release. After a release, their names move to the baseline. */
-export const features: readonly Feature[] = [];
+export const features: readonly Feature[] = [routeInheritance];
 
 /** The names that this version reports, and accepts in stored data. */
 export const featureNames: readonly string[] = [

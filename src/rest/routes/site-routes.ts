@@ -90,6 +90,7 @@ function routeJson(listed: ListedRoute): RouteJson {
     Path: route.path,
     Port: route.port,
     Options: routeOptions(route),
+    ...(listed.inherited && { Inherited: listed.inherited }),
     ServiceID: listed.serviceId,
     ServiceName: listed.serviceName,
     Stack: listed.stack,

@@ -59,7 +59,7 @@ export function readPage(data: Uint8Array, subject: string): string {
   );
 }
 
-/** Matches the NAME in ",login=NAME" or ",error-page=NAME". */
+/** Matches the NAME in ",login=NAME" or ",error-page=NAME". "login=off" names no secret. */
 function namePattern(kind: RouteFileKind): RegExp {
   return new RegExp(`(?<=,\\s*${fileOptions[kind]}=)[^,\\s]+`, "g");
 }

@@ -45,6 +45,7 @@ export interface RouteSpec {
   denied?: { subnets: string[] } | null;
   rate?: { requests: number; seconds: number } | null;
   compresses?: boolean;
+  turnedOff?: { names: string[] } | null;
 }
 
 /** Parses "HOST[/PATH]:PORT[,OPTION…]". Throws INVALID_ARGUMENT; `subject` names the input in the message. */
@@ -121,6 +122,7 @@ export function routeNameIn(text: string): string {
 export function routeOptions(route: RouteSpec): string[] {
   const { isHttp2, isSticky, servesHttp, allowed, hsts } = route;
   return [
+    ...(route.turnedOff?.names ?? []).map((name) => `${name}=off`),
     ...(isHttp2 ? ["protocol=h2c"] : []),
     ...(isSticky ? ["sticky"] : []),
     ...(servesHttp ? ["http=serve"] : []),
@@ -141,6 +143,12 @@ export function routeOptions(route: RouteSpec): string[] {
       route.errorPage && `error-page=${route.errorPage}`,
     ].flatMap((option) => option || []),
   ];
+}
+
+/** The text that `parseRoute` reads as this route. */
+export function routeText(route: RouteSpec): string {
+  const target = route.redirectTo ? routeName(route) : `${routeName(route)}:${route.port}`;
+  return [target, ...routeOptions(route)].join(",");
 }
 
 /** The value of `slow=`. */
@@ -182,6 +190,8 @@ function applyOption(route: RouteSpec, option: string, fail: Fail): void {
   else if (/^http2=(on|off)$/.test(option)) route.refusesHttp2 = value === "off";
   else if (/^strip(=(true|false))?$/.test(option)) route.stripsPrefix = value !== "false";
   else if (/^compress(=(true|false))?$/.test(option)) route.compresses = value !== "false";
+  else if (/^(login|allow|deny|rate)=off$/.test(option))
+    route.turnedOff = { names: [...new Set([...(route.turnedOff?.names ?? []), name])] };
   else if (name === "allow" || name === "deny") addSubnet(route, name, value, fail);
   else if (name === "rate") route.rate = parseRate(route.rate, value, fail);
   else if (name === "hsts") route.hsts = parseHsts(route.hsts, value, fail);
@@ -284,6 +294,11 @@ function parseHsts(existing: RouteSpec["hsts"], value: string | undefined, fail:
 }
 
 function conflictOf(route: RouteSpec, isGrpc: boolean): string | undefined {
+  // "deny=off" may come with subnets, which then replace the inherited ones.
+  const values = { login: route.login, allow: route.allowed[0], rate: route.rate };
+  for (const [name, value] of Object.entries(values))
+    if (value && route.turnedOff?.names.includes(name))
+      return `${name} is both set and turned off: keep one`;
   if (route.redirectTo === route.host) return "it redirects to itself: name another host";
   if (
     route.redirectTo &&

@@ -1,3 +1,4 @@
+import { recordInheritance } from "../routes/protections/record-inheritance.ts";
 import type { Admission } from "../../../manager/control/admission.ts";
 import { checkUnused } from "../../../manager/control/secrets-and-configs.ts";
 import { failoverMountsOf } from "../../../model/host-paths/failover-mounts.ts";
@@ -34,6 +35,10 @@ const expiries: Admission = {
 
 const routes: Admission = {
   check: (view, id, spec) => checkRouteClaims(view, spec, id),
+  record: (tx, { spec }, { stored }) => recordInheritance(tx, spec, stored),
+  // Not every client can answer a finding about a removal, so a route that takes over stays closed.
+  beforeRemove: (tx, stored) => recordInheritance(tx, null, stored, () => "REMOVED_REPLACED"),
+  recordRemoval: (tx, stored) => recordInheritance(tx, null, stored),
   checkFileRemoval: (view, kind, name) =>
     checkUnused(kind, name, servicesRouting(view, { kind, name })),
 };

@@ -1,3 +1,4 @@
+import { checkTurnedOff } from "./protections/record-inheritance.ts";
 import { routeName } from "../../../api/syntax/routes/route-text.ts";
 import { invalidArgument } from "../../../base/errors.ts";
 import type { PortConfig } from "../../../gen/skep/PortConfig.ts";
@@ -26,6 +27,7 @@ export function checkRouteClaims(
 ): void {
   checkProxyPorts(view, spec, serviceId);
   checkRouteOptions(view, spec, serviceId, isDryRun);
+  checkTurnedOff(view, spec);
   const requested = routesOf(spec.annotations?.labels);
   if (requested.length === 0) return;
   const hosts = new Set(requested.map(({ host }) => host));

@@ -1,3 +1,4 @@
+import { inheritedOptions, type Site, sourceText } from "./protections/sites-in-effect.ts";
 import { routeName } from "../../../api/syntax/routes/route-text.ts";
 import { byText } from "../../../base/lists.ts";
 import type { ListedRoute } from "../../../gen/skep/ListedRoute.ts";
@@ -10,12 +11,13 @@ import { portOnTask, routedPorts } from "../../../model/routes/service-routes.ts
 import type { StoreView } from "../../../store/store-view.ts";
 import { optionProblems } from "./check-options.ts";
 import { outdatedProxies } from "./proxy-states.ts";
-import { routeItem } from "./route-items.ts";
+import { currentSites, routeItems } from "./route-items.ts";
 import { listProxies, proxyWarnings } from "./route-warnings.ts";
 
 /** Lists all routes, sorted by name, with the tasks and nodes that serve them. */
 export function listRoutes(view: StoreView, nowMs: number): ListRoutesResponse {
-  const services = [...view.all("service")].flatMap((service) => routeItem(view, service) ?? []);
+  const sites = currentSites(view);
+  const services = routeItems(view, sites);
   if (services.length === 0) return { routes: [], proxies: [], outdatedProxies: [], warnings: [] };
   const portsOfTasks = new Map(
     services.map(({ id }) => [
@@ -42,6 +44,7 @@ export function listRoutes(view: StoreView, nowMs: number): ListRoutesResponse {
       problem: shadowedBy
         ? `the older service ${shadowedBy.serviceName} has this route or its host`
         : (problems.get(route) ?? ""),
+      ...(!shadowedBy && inheritanceOf(sites.get(routeName(route)))),
       ...(maintenanceOf(view.cluster(), route.host, service.stack) && { isInMaintenance: true }),
     }),
   );
@@ -53,4 +56,11 @@ export function listRoutes(view: StoreView, nowMs: number): ListRoutesResponse {
     outdatedProxies: outdatedProxies(view),
     warnings: proxyWarnings(view),
   };
+}
+
+function inheritanceOf(site: Site | undefined): Pick<ListedRoute, "inherited"> {
+  const texts = (site ? inheritedOptions(site) : []).map(
+    ([option, source]) => `${option} from ${sourceText(source)}`,
+  );
+  return texts.length === 0 ? {} : { inherited: texts.join(", ") };
 }

@@ -4,12 +4,13 @@ import type { ProxyRoutes } from "../../../gen/skep/ProxyRoutes.ts";
 import { routesDigestOf } from "../../../model/routes/routes-digest.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { routeAssignment } from "./route-extras.ts";
-import { getsRoutes } from "./route-items.ts";
+import { currentSites, getsRoutes } from "./route-items.ts";
 
 /** The nodes that should run the proxy, and have not confirmed that it serves the current routes. */
 export function outdatedProxies(view: StoreView): ProxyRoutes[] {
+  const sites = currentSites(view);
   const digest = routesDigestOf(
-    [...view.all("service")].flatMap((service) => routeAssignment(view, service) ?? []),
+    [...view.all("service")].flatMap((service) => routeAssignment(view, service, sites) ?? []),
   );
   return [...view.all("node")].flatMap((node) => {
     const state = getsRoutes(view, node) ? routesStateOf(node, digest) : undefined;

@@ -1,3 +1,6 @@
+import { isRouted } from "../../../model/routes/service-routes.ts";
+import { routeOwner } from "./protections/route-owners.ts";
+import type { Sites } from "./protections/sites-in-effect.ts";
 import { isDeepStrictEqual } from "node:util";
 import type { Assignment } from "../../../gen/skep/Assignment.ts";
 import type { RouteAssignment } from "../../../gen/skep/RouteAssignment.ts";
@@ -8,7 +11,7 @@ import { canaryPercentOf } from "../../../model/canary.ts";
 import type { StoreEvent } from "../../../store/objects.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { routeAssignment, routesConcerned } from "./route-extras.ts";
-import { certificateItem, getsRoutes, proxyItem } from "./route-items.ts";
+import { certificateItem, currentSites, getsRoutes, proxyItem } from "./route-items.ts";
 
 const scope = "part/proxy";
 /**
@@ -22,8 +25,10 @@ export class RouteAssignments implements AssignmentPart {
   readonly scope = scope;
   /** The routes of each service that has any. */
   readonly #routes = new Map<string, RouteAssignment>();
+  #sites: Sites = new Map();
 
   reset(view: StoreView): void {
+    this.#sites = currentSites(view);
     this.#routes.clear();
     for (const { id } of view.all("service")) this.#refreshRoutes(id, view);
   }
@@ -44,7 +49,7 @@ export class RouteAssignments implements AssignmentPart {
     const { id } = event.object;
     const hadRoutes = this.#routes.size > 0;
     const serviceIds = [...routesConcerned(event, this.#routes)];
-    if (event.table === "service") serviceIds.push(id);
+    if (event.table === "service") serviceIds.push(id, ...this.#refreshSites(event, view));
     if (event.table === "task" && this.#affectsWeights(event.object, view))
       serviceIds.push(event.object.serviceId);
     const dirty = serviceIds.flatMap((serviceId) => this.#refreshRoutes(serviceId, view));
@@ -73,9 +78,29 @@ export class RouteAssignments implements AssignmentPart {
     return !isEven || Boolean(task.trafficFailure) || canaryPercentOf(service) !== undefined;
   }
 
+  /** Returns the ids of the services whose routes may have changed with those of this one. */
+  #refreshSites(event: StoreEvent & { table: "service" }, view: StoreView): string[] {
+    const { object, previous } = event;
+    if (!isRouted(object.spec) && !isRouted(previous?.spec)) return [];
+    const isUnchanged =
+      previous &&
+      previous.pendingDelete === object.pendingDelete &&
+      view.get("service", object.id) !== undefined &&
+      isDeepStrictEqual(routeOwner(previous), routeOwner(object));
+    if (isUnchanged) return [];
+    const before = this.#sites;
+    this.#sites = currentSites(view);
+    const names = [...before.keys(), ...this.#sites.keys()].flatMap((name) => {
+      const versions = [before.get(name), this.#sites.get(name)];
+      const [was, is] = versions.map((site) => [site?.service.name, site?.route]);
+      return isDeepStrictEqual(was, is) ? [] : versions.flatMap((site) => site?.service.name ?? []);
+    });
+    return [...new Set(names)].flatMap((name) => view.byName("service", name)?.id ?? []);
+  }
+
   #refreshRoutes(id: string, view: StoreView): DirtyItem[] {
     const service = view.get("service", id);
-    const routes = service && routeAssignment(view, service);
+    const routes = service && routeAssignment(view, service, this.#sites);
     if (isDeepStrictEqual(routes, this.#routes.get(id))) return [];
     if (routes === undefined) this.#routes.delete(id);
     else this.#routes.set(id, routes);

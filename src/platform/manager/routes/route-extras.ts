@@ -1,3 +1,4 @@
+import type { Sites } from "./protections/sites-in-effect.ts";
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { readLogins, readPage } from "../../../api/syntax/routes/route-files.ts";
@@ -16,8 +17,12 @@ import { routeItem } from "./route-items.ts";
 const codec = messageCodec<RouteAssignmentInput, RouteAssignment>("RouteAssignment");
 
 /** A service's routes as sent to the proxies, with logins, error pages and maintenance settings. */
-export function routeAssignment(view: StoreView, service: Service): RouteAssignment | undefined {
-  const item = routeItem(view, service);
+export function routeAssignment(
+  view: StoreView,
+  service: Service,
+  sites: Sites,
+): RouteAssignment | undefined {
+  const item = routeItem(view, service, sites);
   if (item === undefined) return undefined;
   const assignment = withExtras(view, item);
   const { id, routes, extras = null } = assignment;

@@ -1,3 +1,5 @@
+import { routedServices, routeOwner } from "./protections/route-owners.ts";
+import { routesInEffect, type Sites, sitesInEffect } from "./protections/sites-in-effect.ts";
 import { hasAccessLog } from "../../../api/syntax/routes/access-log.ts";
 import type { CertificateAssignment } from "../../../gen/skep/CertificateAssignment.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
@@ -8,25 +10,37 @@ import { nodesOf } from "../../../manager/orchestrator/node-list.ts";
 import { specName } from "../../../model/object-name.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
 import { isProxyNode, proxySettingsOf } from "../../../model/routes/proxy-nodes.ts";
-import { previousPortsOf, routesOf } from "../../../model/routes/service-routes.ts";
+import { isRouted, previousPortsOf } from "../../../model/routes/service-routes.ts";
 import { timestampMs } from "../../../model/time.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { ejectionPolicy } from "../traffic/ejections.ts";
 import { routeWeights } from "../traffic/weights.ts";
 
-/**
- * The basic route data of a service, which `routeAssignment` extends for the proxies. Undefined if it has no routes.
- */
-export function routeItem(view: StoreView, service: Service): RouteAssignment | undefined {
+/** The sites of all services. Scans them. */
+export function currentSites(view: StoreView): Sites {
+  return sitesInEffect(routedServices(view).map(routeOwner));
+}
+
+/** The basic route data of each service that has routes, which `routeAssignment` extends for the proxies. */
+export function routeItems(view: StoreView, sites = currentSites(view)): RouteAssignment[] {
+  return routedServices(view).flatMap((service) => routeItem(view, service, sites) ?? []);
+}
+
+/** Has the protections that are in effect, so the proxies know nothing of inheritance. Undefined without routes. */
+export function routeItem(
+  view: StoreView,
+  service: Service,
+  sites: Sites,
+): RouteAssignment | undefined {
   const { id, meta, spec, pendingDelete } = service;
-  const routes = pendingDelete ? [] : routesOf(spec?.annotations?.labels);
-  if (routes.length === 0) return undefined;
+  if (pendingDelete || !isRouted(spec)) return undefined;
+  const routes = routesInEffect(routeOwner(service), sites);
   return {
     id,
     serviceName: specName(spec),
     stack: stackOfSpec(spec),
     createdMs: Math.floor(timestampMs(meta?.createdAt ?? null)),
-    routes: [...routes],
+    routes,
     formerPorts: previousPortsOf(routes, service.previousSpec),
     weights: routeWeights(service, view.tasksOfService(id), nodesOf(view)),
     ejection: ejectionPolicy(service, view.tasksOfService(id), nodesOf(view)),

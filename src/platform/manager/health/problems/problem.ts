@@ -50,6 +50,7 @@ export const problemKinds = [
   "disk-use",
   "disk-filling",
   "ejected-replica",
+  "open-path",
 ] as const;
 
 export type ProblemKind = (typeof problemKinds)[number];

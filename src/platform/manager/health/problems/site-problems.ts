@@ -1,3 +1,5 @@
+import { openPaths } from "../../routes/protections/inheritance-warnings.ts";
+import { routedServices, routeOwner } from "../../routes/protections/route-owners.ts";
 import { routeName, slowThresholdText } from "../../../../api/syntax/routes/route-text.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
@@ -8,7 +10,7 @@ import { timestampMs } from "../../../../model/time.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { missingHookText } from "../../exec/hook.ts";
 import { optionProblems } from "../../routes/check-options.ts";
-import { routeItem } from "../../routes/route-items.ts";
+import { routeItems } from "../../routes/route-items.ts";
 import { listProxies, proxyWarnings } from "../../routes/route-warnings.ts";
 import { escalateIf } from "./levels.ts";
 import { problemOf, serviceSubject, swarmSubject, withSources } from "./problem.ts";
@@ -18,9 +20,9 @@ const outagePercent = 66;
 
 /** Reports routes that are not served, and certificates that need attention. */
 export function siteProblems(view: StoreView, nowMs: number): Problem[] {
-  const services = [...view.all("service")].flatMap((service) => routeItem(view, service) ?? []);
+  const services = routeItems(view);
   if (services.length === 0) return [];
-  const problems = proxyProblems(view);
+  const problems = [...proxyProblems(view), ...openPathProblems(view)];
   const hookWarning = missingHookText(view, view.cluster()?.acme?.spec?.dns?.hook ?? "");
   if (hookWarning)
     problems.push(problemOf(swarmSubject, "certificate", `--dns-hook: ${hookWarning}`));
@@ -65,6 +67,14 @@ export function routeThresholdProblems(service: Service): Problem[] {
       return problem(route, "slow", detail);
     }),
   ];
+}
+
+function openPathProblems(view: StoreView): Problem[] {
+  return openPaths(routedServices(view).map(routeOwner)).flatMap(({ site, text }) => {
+    const service = view.byName("service", site.service.name);
+    const topic = `open:${routeName(site.route)}`;
+    return service ? problemOf(serviceSubject(service), "open-path", text, topic) : [];
+  });
 }
 
 function proxyProblems(view: StoreView): Problem[] {

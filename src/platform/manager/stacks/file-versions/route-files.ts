@@ -1,3 +1,5 @@
+import { routedServices, routeOwner } from "../../routes/protections/route-owners.ts";
+import { routesInEffect, sitesInEffect } from "../../routes/protections/sites-in-effect.ts";
 import {
   fileOptions,
   type RouteFileKind,
@@ -42,9 +44,13 @@ export function checkContentForRoutes(
  * services.
  */
 export function servicesRouting(view: StoreView, file: RouteFile): DependentService[] {
+  const sites = sitesInEffect(routedServices(view).map(routeOwner));
   return [...view.all("service")].flatMap((service) => {
     const specs = service.pendingDelete ? [] : [service.spec, specToReturnTo(service)];
-    const files = filesOfRoutes(specs.flatMap((spec) => routesOf(spec?.annotations?.labels)));
+    const files = filesOfRoutes([
+      ...specs.flatMap((spec) => routesOf(spec?.annotations?.labels)),
+      ...(service.pendingDelete ? [] : routesInEffect(routeOwner(service), sites)),
+    ]);
     return files.some((candidate) => isSameFile(candidate, file))
       ? { service, note: " (in a route)" }
       : [];
