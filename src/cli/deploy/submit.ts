@@ -130,7 +130,8 @@ export async function submitRelease(
     guardedWrite(session, flags, (extras) => send(false, extras), options, reviewed);
   // The leader's own findings need no dry run.
   if (!dryRun && !mayAsk(flags) && !guard?.hasCandidates) return await write();
-  const planned = await send(true, onlyAccepting({}));
+  // The answers decide which protections a rollback keeps.
+  const planned = await send(true, onlyAccepting(to === undefined ? {} : flags));
   const { Unchanged, Release, Findings = [], DataChanges: dataChanges = [] } = planned;
   const ownFindings = guard?.undoneBy(planned) ?? [];
   const undone = clientFindings(

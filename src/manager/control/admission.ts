@@ -22,6 +22,12 @@ export type WrittenService = Pick<Service, "id" | "spec" | "isReleased" | "kept"
 export interface Admission {
   // Hooks for direct API requests only. They do not run for releases (stack deploys and rollbacks).
 
+  /** May amend the spec that `service rollback` restores. `isAccepted` says which findings the request answers. */
+  adjustRollback?(
+    view: StoreView,
+    spec: ServiceSpec,
+    isAccepted: (finding: string) => boolean,
+  ): AdjustedSpec;
   /** For a rollback, `requested` is the spec that it restores. Returns warnings. */
   beforeRequest?(tx: Transaction, requested: ServiceSpec, before: PriorServiceState): string[];
   afterCreate?(tx: Transaction, id: string, request: CreateServiceRequest): void;
@@ -61,6 +67,12 @@ export interface Admission {
 export interface PriorServiceState {
   readonly stored?: Service;
   readonly isRollback?: boolean;
+  readonly series?: WriteSeries | undefined;
+}
+
+/** The write belongs to a `stack deploy`, whose client writes one service after the other. */
+export interface WriteSeries {
+  isAccepted(finding: string): boolean;
 }
 
 export interface AdjustedSpec {

@@ -22,18 +22,28 @@ type Request = Pick<UpdateServiceRequest, "rollbackTo" | "authorizedTarget">;
 export function rollbackSpecOf(
   service: Service,
   { rollbackTo = 0, authorizedTarget }: Request = {},
+  adjust = (spec: ServiceSpec): AdjustedSpec => ({ spec, warnings: [] }),
 ): AdjustedSpec & { readonly restores: number } {
   const [name, current] = [nameOf(service), must(service.spec, "the service's spec")];
   const restores = rollbackTo || revisionHistoryOf(service).target;
   if (authorizedTarget !== undefined && authorizedTarget !== restores)
     throw new ClusterError("OUT_OF_DATE", "update out of sequence");
-  const spec = rollbackTo > 0 ? specOfRevision(service, rollbackTo) : defaultTargetOf(service);
+  const { spec, warnings } = adjust(
+    rollbackTo > 0 ? specOfRevision(service, rollbackTo) : defaultTargetOf(service),
+  );
   if (sameRevision(spec, current) && spec.replicated?.replicas === current.replicated?.replicas)
-    return { spec: current, restores, warnings: [unchangedWarning(service, rollbackTo)] };
+    return {
+      spec: current,
+      restores,
+      warnings:
+        warnings.length > 0
+          ? [...warnings, `nothing else of service ${name} changes`]
+          : [unchangedWarning(service, rollbackTo)],
+    };
   // `withDatabaseImageOf` returns a new spec only if going back would downgrade a database's image.
   const isDowngrade = withDatabaseImageOf(spec, current) !== spec;
   const warning = `service ${name} is a database, and the restored image may not read what the present one has written`;
-  return { spec, restores, warnings: isDowngrade ? [warning] : [] };
+  return { spec, restores, warnings: isDowngrade ? [...warnings, warning] : warnings };
 }
 
 function defaultTargetOf(service: Service): ServiceSpec {

@@ -1,7 +1,9 @@
+import type { UpdateServiceRequest } from "../../gen/skep/UpdateServiceRequest.ts";
 import { failedPrecondition } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { HandEdit } from "../../gen/skep/HandEdit.ts";
 import type { Service } from "../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { withDatabaseClassification } from "../../model/database.ts";
 import { isReplicated } from "../../model/service-mode.ts";
 import {
@@ -14,9 +16,9 @@ import { withStopped } from "../../model/stopped-service.ts";
 import { validateServiceSpec } from "../../model/validate/service.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import { checkVersion, isPendingDelete, required, resolve } from "../common/resolve.ts";
-import type { WriteContext } from "./admission.ts";
+import type { AdjustedSpec, Admission, WriteContext, WriteSeries } from "./admission.ts";
 import { matchesService } from "./filters.ts";
-import { guardedUpdate } from "./guarded-update.ts";
+import { type GuardedRequest, guardedUpdate, isAccepted } from "./guarded-update.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { rollbackSpecOf } from "./rollback-spec.ts";
 import { countTasks } from "./service-counts.ts";
@@ -79,7 +81,9 @@ export function serviceMethods(deps: ControlDeps) {
           restores,
         } = requested
           ? { spec: withDatabaseClassification(requested, service.spec), warnings: [], restores: 0 }
-          : rollbackSpecOf(service, request);
+          : rollbackSpecOf(service, request, (restored) =>
+              adjustRollback(tx, restored, request, admissions),
+            );
         const before = { stored: service, isRollback: request.rollback };
         const requestWarnings = admissions.flatMap(
           (admission) => admission.beforeRequest?.(tx, spec, before) ?? [],
@@ -89,7 +93,16 @@ export function serviceMethods(deps: ControlDeps) {
         const started = withStopped(service, false, clock.now());
         const specWarnings = request.rollback
           ? writeRollback(tx, started, spec, { ...write, restores })
-          : writeUpdate(tx, started, { spec, registryAuthFrom: request.registryAuthFrom }, write);
+          : writeUpdate(
+              tx,
+              started,
+              {
+                spec,
+                registryAuthFrom: request.registryAuthFrom,
+                series: seriesOf(request),
+              },
+              write,
+            );
         for (const admission of admissions)
           admission.afterUpdate?.(tx, service, request, clock.now());
         if (service.stopped)
@@ -137,6 +150,26 @@ export function removeService(
   for (const admission of admissions) admission.beforeRemove?.(tx, service, byHand, nowMs);
   writeRemoval(tx, service, admissions);
   for (const admission of admissions) admission.afterRemove?.(tx, service);
+}
+
+// `skep stack deploy` has reviewed the outcome, and accepts any route that is missing in between.
+function seriesOf(request: UpdateServiceRequest): WriteSeries | undefined {
+  const isSeries = request.dockerDeploy || request.answers?.names.includes("route:*");
+  return isSeries ? { isAccepted: (name) => isAccepted(request, name) } : undefined;
+}
+
+function adjustRollback(
+  tx: Transaction,
+  restored: ServiceSpec,
+  request: GuardedRequest,
+  admissions: readonly Admission[],
+): AdjustedSpec {
+  let result: AdjustedSpec = { spec: restored, warnings: [] };
+  for (const admission of admissions) {
+    const next = admission.adjustRollback?.(tx, result.spec, (name) => isAccepted(request, name));
+    if (next) result = { spec: next.spec, warnings: [...result.warnings, ...next.warnings] };
+  }
+  return result;
 }
 
 // Other services cannot be moved: a global one has a task on each node, and tasks of a job end by themselves.

@@ -25,6 +25,7 @@ import type {
   AdmissionRecord,
   PriorServiceState,
   WriteContext,
+  WriteSeries,
   WrittenService,
 } from "./admission.ts";
 import { limitWarnings } from "./limit-warnings.ts";
@@ -63,6 +64,7 @@ export interface SpecChange extends Pick<UpdateServiceRequest, "registryAuthFrom
   readonly spec: ServiceSpec;
   /** Whether a change of only the replica count also restarts an unfinished update. */
   readonly restartsUpdate?: boolean;
+  readonly series?: WriteSeries | undefined;
 }
 
 export function writeUpdate(
@@ -72,7 +74,8 @@ export function writeUpdate(
   context: WriteContext,
 ): string[] {
   const { updated, warnings } = applyUpdate(tx, stored, change, context);
-  return [...warnings, ...storeUpdatedService(tx, updated, { stored, isRollback: false }, context)];
+  const before = { stored, isRollback: false, series: change.series };
+  return [...warnings, ...storeUpdatedService(tx, updated, before, context)];
 }
 
 /** Rolls the service back to an earlier spec, which is that of the revision `context.restores` if that is given. */

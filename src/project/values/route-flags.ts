@@ -1,5 +1,10 @@
 import { protections, withOptions, writtenOptions } from "../../api/syntax/routes/protections.ts";
-import { parseRoute, readSubnet, routeNameIn, routeTexts } from "../../api/syntax/routes/route-text.ts";
+import {
+  parseRoute,
+  readSubnet,
+  routeNameIn,
+  routeTexts,
+} from "../../api/syntax/routes/route-text.ts";
 import { routesIn, routesLabel } from "../../api/syntax/service-labels.ts";
 import type { ServiceSpecJson, UpdateConfigJson } from "../../api/wire/service.ts";
 import { changedList } from "./lists.ts";

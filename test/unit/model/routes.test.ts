@@ -1,3 +1,4 @@
+import { table } from "../../support/tables.ts";
 import assert from "node:assert/strict";
 import {
   parseRoute,
@@ -11,7 +12,7 @@ import {
   previousPortsOf,
   routesOf,
 } from "../../../src/model/routes/service-routes.ts";
-import { withRoutes } from "../../../src/project/values/route-flags.ts";
+import { withRoutes, withUpdatedRoutes } from "../../../src/project/values/route-flags.ts";
 import { Deployer } from "../../../src/rest/access/stack/deployer.ts";
 import { aService, aServiceSpec, aTask, aTaskSpec } from "../../support/fakes/builders.ts";
 
@@ -115,6 +116,30 @@ describe("the text of a route", () => {
     assert.deepEqual(withRoutes(labels, "", [], ["a.test/x", "a.test:80"]), {});
   });
 });
+
+table(
+  "--route-add",
+  ([before, added, removed]: [string, string, string[]?]) =>
+    withUpdatedRoutes({ "skep.routes": `a:80,${before}` }, [`a:81,${added}`], removed)["skep.routes"],
+  {
+    "keeps only the protections": [
+      ["sticky,login=x,allow=10.0.0.1,deny=10.0.0.2,rate=5/s", "hsts"],
+      "a:81,hsts,login=x,allow=10.0.0.1,deny=10.0.0.2,rate=5/s",
+    ],
+    "keeps an off": [["login=off", "hsts"], "a:81,hsts,login=off"],
+    "turns off by name": [["login=x,rate=5/s", "login=off"], "a:81,login=off,rate=5/s"],
+    "replaces an allow list": [["allow=10.0.0.0/8", "allow=10.0.0.1"], "a:81,allow=10.0.0.1"],
+    "extends a deny list": [
+      ["deny=10.0.0.1,deny=10.0.0.2/32", "deny=10.0.0.2,deny=10.0.0.3"],
+      "a:81,deny=10.0.0.1,deny=10.0.0.2,deny=10.0.0.3",
+    ],
+    "starts a new one after off": [
+      ["deny=10.0.0.1", "deny=off,deny=10.0.0.2"],
+      "a:81,deny=off,deny=10.0.0.2",
+    ],
+    "keeps nothing of a removed route": [["login=x", "hsts", ["a"]], "a:81,hsts"],
+  },
+);
 
 describe("the routes of a service", () => {
   it("are refused for jobs and on the host's network", () => {

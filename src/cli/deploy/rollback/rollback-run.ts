@@ -5,6 +5,7 @@ import type {
 } from "../../../api/wire/release.ts";
 import type { ServiceSpecJson } from "../../../api/wire/service.ts";
 import type { StackValuesJson } from "../../../api/wire/variables.ts";
+import { onlyAccepting } from "../../guard/guarded-writes.ts";
 import type { ProjectFlags } from "../../project/open-project.ts";
 import type { Session } from "../../session.ts";
 import { createRelease } from "../../stacks/release-calls.ts";
@@ -37,14 +38,18 @@ export interface RollbackPlan {
 }
 
 export async function dryRunRollback(
-  { session, stack }: RollbackRun,
+  { session, stack, flags }: RollbackRun,
   to: number,
   request: RollbackPlan["request"],
 ): Promise<RollbackPlan> {
   return {
     to,
     request,
-    dryRun: await createRelease(session, stack, request, { isDryRun: true, to }),
+    dryRun: await createRelease(session, stack, request, {
+      isDryRun: true,
+      to,
+      ...onlyAccepting(flags),
+    }),
   };
 }
 

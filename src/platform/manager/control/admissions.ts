@@ -1,4 +1,3 @@
-import { recordInheritance } from "../routes/protections/record-inheritance.ts";
 import type { Admission } from "../../../manager/control/admission.ts";
 import { checkUnused } from "../../../manager/control/secrets-and-configs.ts";
 import { failoverMountsOf } from "../../../model/host-paths/failover-mounts.ts";
@@ -20,6 +19,7 @@ import { restoreWarnings } from "../health/forecast/policy-warnings.ts";
 import { admitSpec } from "../monitoring/autoscaler/admit-spec.ts";
 import { recordManualChange } from "../releases/manual-changes.ts";
 import { checkRouteClaims } from "../routes/claims.ts";
+import { routeProtections } from "../routes/protections/admission.ts";
 import { admitNewService, admitRemoval } from "../stacks/expiry/admit.ts";
 import { servicesRouting } from "../stacks/file-versions/route-files.ts";
 import { changeContent } from "./file-rollout.ts";
@@ -35,10 +35,6 @@ const expiries: Admission = {
 
 const routes: Admission = {
   check: (view, id, spec) => checkRouteClaims(view, spec, id),
-  record: (tx, { spec }, { stored }) => recordInheritance(tx, spec, stored),
-  // Not every client can answer a finding about a removal, so a route that takes over stays closed.
-  beforeRemove: (tx, stored) => recordInheritance(tx, null, stored, () => "REMOVED_REPLACED"),
-  recordRemoval: (tx, stored) => recordInheritance(tx, null, stored),
   checkFileRemoval: (view, kind, name) =>
     checkUnused(kind, name, servicesRouting(view, { kind, name })),
 };
@@ -101,6 +97,7 @@ export const admissions: readonly Admission[] = [
   expiries,
   { adjust: admitSpec },
   routes,
+  routeProtections,
   handovers,
   volumes,
   restorePolicies,

@@ -27,7 +27,10 @@ export function compareStates(
 ): GuardFinding[] {
   const findings = [
     ...ofRequest,
-    ...siteFindings(before.services, after.services, view.cluster()?.maintenance?.sites),
+    ...siteFindings(before.services, after.services, {
+      maintenance: view.cluster()?.maintenance?.sites,
+      isRollback,
+    }),
     ...certificateFindings(view, before, after, nowMs),
     ...adminFindings(before.users, after.users),
   ];

@@ -1,17 +1,17 @@
 import { acceptLabel, answersIn } from "../../../api/syntax/findings.ts";
 import type { DryRunRequest } from "../../../gen/skep/DryRunRequest.ts";
 import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
-import type { Route } from "../../../gen/skep/Route.ts";
 import type { Secret } from "../../../gen/skep/Secret.ts";
+import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { User } from "../../../gen/skep/User.ts";
 import { policyTextOf } from "../../../model/autoscale.ts";
 import { specName } from "../../../model/object-name.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
-import { isRouted, routesOf } from "../../../model/routes/service-routes.ts";
-import { timestampMs } from "../../../model/time.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { isCertificateSecret } from "../certificates/user-certificates.ts";
+import { planOwners, writeKindIn } from "../routes/protections/plan-owners.ts";
+import { type RouteOwner, routeOwners } from "../routes/protections/route-owners.ts";
 
 /** A snapshot of the state that the change guard compares before and after a write, to detect harmful changes. */
 export interface GuardedState {
@@ -29,10 +29,7 @@ export interface LabelledService {
   readonly answers: readonly string[];
 }
 
-export interface RoutedService {
-  readonly name: string;
-  readonly stack: string;
-  readonly routes: readonly Route[];
+export interface RoutedService extends RouteOwner {
   /** False if it is stopped or scaled to 0. */
   readonly wantsTasks: boolean;
 }
@@ -42,21 +39,8 @@ export type PlannedSpecs = ReadonlyMap<string, ServiceSpec | null>;
 
 /** Takes the snapshot, with the `planned` changes applied. Scans all services and secrets. */
 export function guardedState(view: StoreView, planned: PlannedSpecs = new Map()): GuardedState {
-  const existing = [...view.all("service")]
-    .filter(
-      ({ spec, pendingDelete }) =>
-        !pendingDelete && (isRouted(spec) || planned.has(specName(spec))),
-    )
-    .sort(
-      (a, b) =>
-        timestampMs(a.meta?.createdAt) - timestampMs(b.meta?.createdAt) || (a.id < b.id ? -1 : 1),
-    );
-  const services = new Map(
-    existing.map(({ spec, stopped }) => [specName(spec), routedService(spec, stopped)]),
-  );
-  for (const [name, spec] of planned) services.set(name, routedService(spec));
   return {
-    services: [...services.values()].filter(({ routes }) => routes.length > 0),
+    services: routedServices(view, planned),
     certificates: [...view.all("secret")].filter(
       ({ spec, superseded }) => !superseded && isCertificateSecret(spec),
     ),
@@ -108,13 +92,19 @@ function labelledServices(view: StoreView, planned: PlannedSpecs): LabelledServi
   }));
 }
 
-function routedService(spec: ServiceSpec | null, isStopped = false): RoutedService {
+function routedServices(view: StoreView, planned: PlannedSpecs): RoutedService[] {
+  const current = routeOwners(view, planned);
+  const owners = planned.size === 0 ? current : planOwners(current, planned, writeKindIn(view));
+  return owners
+    .filter(({ routes }) => routes.length > 0)
+    .map((owner) => {
+      const spec = planned.get(owner.name);
+      const service = spec ? { spec } : view.byName("service", owner.name);
+      return { ...owner, wantsTasks: service !== undefined && wantsTasks(service) };
+    });
+}
+
+function wantsTasks({ spec, stopped }: Pick<Service, "spec" | "stopped">): boolean {
   const isAutoscaled = Boolean(policyTextOf(spec)); // The autoscaler overrides the number in the spec.
-  const isScaledToZero = spec?.replicated?.replicas === 0 && !isAutoscaled;
-  return {
-    name: specName(spec),
-    stack: stackOfSpec(spec),
-    routes: routesOf(spec?.annotations?.labels),
-    wantsTasks: !isStopped && !isScaledToZero,
-  };
+  return !stopped && (spec?.replicated?.replicas !== 0 || isAutoscaled);
 }

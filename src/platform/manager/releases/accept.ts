@@ -44,6 +44,7 @@ import { dryRunSteps, otherServices, type StepWarnings, serviceSteps } from "./p
 import { encryptionWarnings, putObjects } from "./put-objects.ts";
 import { pruneReleases } from "./retention.ts";
 import { withClientOverrides, withRetainedFiles } from "./rollback-values.ts";
+import { leavesStackAlone, withSiteProtections } from "./site-protections.ts";
 import { staleFilesWarnings, withCurrentBuildKeys, withUntouched } from "./untouched.ts";
 
 /** A release must fit into one Raft log entry. */
@@ -91,11 +92,17 @@ export function acceptRelease(
     overridden,
     request.isRollback ? original.services : [],
   );
-  const { content, warnings: downgradeWarnings } = withoutDowngrades(
+  const { content: withImages, warnings: downgradeWarnings } = withoutDowngrades(
     tx,
     requested,
     request,
     context.nowMs,
+  );
+  const { content, warnings: siteWarnings } = withSiteProtections(
+    tx,
+    withImages,
+    request,
+    releases,
   );
   // New objects get the same ids in the scratch transactions below as in the real one.
   const ids = new Map<string, string>();
@@ -139,6 +146,9 @@ export function acceptRelease(
   );
   // Record which services are broken already, so that they do not fail the release.
   const release = { ...draft, steps: withDamage(tx, steps, context.nowMs) };
+  // If only the protections differ, their loss is what the rollback asks for. So it is planned, and the guard asks.
+  if (siteWarnings.length > 0 && leavesStackAlone(release))
+    return acceptRelease(tx, { ...rawRequest, guard: "GUARD_SKIP" }, context);
   // The basis is a fingerprint of the objects that the release affects. A request may carry that of its dry run.
   const basis = basisOf(context.begin(), release);
   if (request.basis !== "" && request.basis !== basis) {
@@ -158,6 +168,7 @@ export function acceptRelease(
   const dataCheck = checkStackEdit(tx, stack, specs, removed, request);
   warnings.push(
     ...downgradeWarnings,
+    ...siteWarnings,
     ...dataCheck.warnings,
     ...admitExpiry(tx, rawRequest, specs),
     ...unprunedServices.map(

@@ -1,4 +1,3 @@
-import { checkTurnedOff } from "./protections/record-inheritance.ts";
 import { routeName } from "../../../api/syntax/routes/route-text.ts";
 import { invalidArgument } from "../../../base/errors.ts";
 import type { PortConfig } from "../../../gen/skep/PortConfig.ts";
@@ -9,6 +8,7 @@ import { stackOfSpec } from "../../../model/releases.ts";
 import { isRouted, routesOf } from "../../../model/routes/service-routes.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { checkRouteOptions } from "./check-options.ts";
+import { checkTurnedOff } from "./protections/record-inheritance.ts";
 import { listProxies } from "./route-warnings.ts";
 
 /** Limited because every proxy holds all routes in memory. */

@@ -1,6 +1,3 @@
-import { isRouted } from "../../../model/routes/service-routes.ts";
-import { routeOwner } from "./protections/route-owners.ts";
-import type { Sites } from "./protections/sites-in-effect.ts";
 import { isDeepStrictEqual } from "node:util";
 import type { Assignment } from "../../../gen/skep/Assignment.ts";
 import type { RouteAssignment } from "../../../gen/skep/RouteAssignment.ts";
@@ -8,8 +5,11 @@ import type { Task } from "../../../gen/skep/Task.ts";
 import type { AssignmentPart, DirtyItem } from "../../../manager/dispatcher/assignment-index.ts";
 import { type ItemKey, splitKey } from "../../../manager/dispatcher/assignment-items.ts";
 import { canaryPercentOf } from "../../../model/canary.ts";
+import { isRouted } from "../../../model/routes/service-routes.ts";
 import type { StoreEvent } from "../../../store/objects.ts";
 import type { StoreView } from "../../../store/store-view.ts";
+import { routeOwner } from "./protections/route-owners.ts";
+import type { Sites } from "./protections/sites-in-effect.ts";
 import { routeAssignment, routesConcerned } from "./route-extras.ts";
 import { certificateItem, currentSites, getsRoutes, proxyItem } from "./route-items.ts";
 

@@ -1,5 +1,3 @@
-import { routedServices, routeOwner } from "./protections/route-owners.ts";
-import { routesInEffect, type Sites, sitesInEffect } from "./protections/sites-in-effect.ts";
 import { hasAccessLog } from "../../../api/syntax/routes/access-log.ts";
 import type { CertificateAssignment } from "../../../gen/skep/CertificateAssignment.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
@@ -15,10 +13,12 @@ import { timestampMs } from "../../../model/time.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { ejectionPolicy } from "../traffic/ejections.ts";
 import { routeWeights } from "../traffic/weights.ts";
+import { routedServices, routeOwner, routeOwners } from "./protections/route-owners.ts";
+import { routesInEffect, type Sites, sitesInEffect } from "./protections/sites-in-effect.ts";
 
 /** The sites of all services. Scans them. */
 export function currentSites(view: StoreView): Sites {
-  return sitesInEffect(routedServices(view).map(routeOwner));
+  return sitesInEffect(routeOwners(view));
 }
 
 /** The basic route data of each service that has routes, which `routeAssignment` extends for the proxies. */

@@ -1,5 +1,3 @@
-import { openPaths } from "../../routes/protections/inheritance-warnings.ts";
-import { routedServices, routeOwner } from "../../routes/protections/route-owners.ts";
 import { routeName, slowThresholdText } from "../../../../api/syntax/routes/route-text.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
@@ -10,6 +8,8 @@ import { timestampMs } from "../../../../model/time.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { missingHookText } from "../../exec/hook.ts";
 import { optionProblems } from "../../routes/check-options.ts";
+import { openPaths } from "../../routes/protections/inheritance-warnings.ts";
+import { routeOwners } from "../../routes/protections/route-owners.ts";
 import { routeItems } from "../../routes/route-items.ts";
 import { listProxies, proxyWarnings } from "../../routes/route-warnings.ts";
 import { escalateIf } from "./levels.ts";
@@ -70,7 +70,7 @@ export function routeThresholdProblems(service: Service): Problem[] {
 }
 
 function openPathProblems(view: StoreView): Problem[] {
-  return openPaths(routedServices(view).map(routeOwner)).flatMap(({ site, text }) => {
+  return openPaths(routeOwners(view)).flatMap(({ site, text }) => {
     const service = view.byName("service", site.service.name);
     const topic = `open:${routeName(site.route)}`;
     return service ? problemOf(serviceSubject(service), "open-path", text, topic) : [];

@@ -30,7 +30,9 @@ export function accessLosses(earlier: Sites, later: Sites): AccessLoss[] {
     if (!before || !after || after.route.redirectTo) return [];
     if (!showsSameContent(address, before, after, earlier)) return [];
     return accessOptions
-      .filter((option) => hasProtection(before.route, option) && !hasProtection(after.route, option))
+      .filter(
+        (option) => hasProtection(before.route, option) && !hasProtection(after.route, option),
+      )
       .map((option) => ({
         name: findingName(option, routeName(address)),
         address,
@@ -60,7 +62,8 @@ function showsSameContent(address: Address, before: Site, after: Site, earlier: 
   if (routeName(after.route) === name) return earlier.has(name) || !before.route.redirectTo;
   // The address falls to a wider route, which may have changed its service or port in the same write.
   return [after, earlier.get(routeName(after.route))].some(
-    (wider) => wider?.service.name === before.service.name && wider.route.port === before.route.port,
+    (wider) =>
+      wider?.service.name === before.service.name && wider.route.port === before.route.port,
   );
 }
 

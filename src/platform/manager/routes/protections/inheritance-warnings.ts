@@ -19,12 +19,13 @@ export function inheritanceWarnings(
   before: readonly RouteOwner[],
   after: readonly RouteOwner[],
   written: string,
+  moving: ReadonlySet<string> = new Set(),
 ): string[] {
   const [earlier, sites] = [sitesInEffect(before), sitesInEffect(after)];
   const hosts = after.find(({ name }) => name === written)?.routes.map(({ host }) => host);
   return [
     ...[...sites].flatMap(([name, site]) => [
-      ...closedWarnings(site, earlier.get(name)),
+      ...closedWarnings(site, earlier.get(name), moving),
       ...openedWarnings(site, earlier.get(name)),
     ]),
     ...openPaths(after).flatMap(({ site, text }) => (hosts?.includes(site.route.host) ? text : [])),
@@ -49,10 +50,14 @@ export function openPaths(owners: readonly RouteOwner[]): { site: Site; text: st
   });
 }
 
-function closedWarnings(site: Site, earlier: Site | undefined): string[] {
-  const gained = inheritedOptions(site).filter(([option, { isRemoved }]) =>
+function closedWarnings(
+  site: Site,
+  earlier: Site | undefined,
+  moving: ReadonlySet<string>,
+): string[] {
+  const gained = inheritedOptions(site).filter(([option, { isRemoved, route }]) =>
     isRemoved
-      ? !earlier?.sources[option]?.isRemoved
+      ? !earlier?.sources[option]?.isRemoved && !moving.has(routeName(route))
       : earlier !== undefined && !hasProtection(earlier.route, option),
   );
   const [first] = gained;

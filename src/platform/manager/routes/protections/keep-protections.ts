@@ -1,7 +1,4 @@
-import {
-  protectionOptions,
-  withOptions,
-} from "../../../../api/syntax/routes/protections.ts";
+import { protectionOptions, withOptions } from "../../../../api/syntax/routes/protections.ts";
 import {
   routeName,
   routeNameIn,

@@ -1,9 +1,9 @@
-import {
-  accessOptions,
-  protectionOptions,
-} from "../../../../api/syntax/routes/protections.ts";
+import { accessOptions, protectionOptions } from "../../../../api/syntax/routes/protections.ts";
 import { parseRoute, routeName, routeText } from "../../../../api/syntax/routes/route-text.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import { canUseFeature } from "../../../../manager/features/use-feature.ts";
+import { routeInheritance } from "../../../../model/features/features.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
 import { type FormerRoute, ownerOfSpec, type RouteOwner } from "./route-owners.ts";
 import { enclosingNames, type Site, siteFinder, sitesInEffect } from "./sites-in-effect.ts";
 
@@ -15,6 +15,10 @@ export interface WriteKind {
   readonly startsInheritance: boolean;
   /** The state in which a route's protections outlast it; undefined if they do not. */
   readonly stateOf?: (site: Site) => FormerRoute["state"] | undefined;
+}
+
+export function writeKindIn(view: StoreView): WriteKind {
+  return { startsInheritance: canUseFeature(view, routeInheritance) };
 }
 
 /** The services after a write. Each remembers the removed routes that have protected one of its own. */

@@ -4,7 +4,11 @@ import type { RouteInheritance } from "../../../../gen/skep/RouteInheritance.ts"
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import type { AdmissionRecord } from "../../../../manager/control/admission.ts";
-import { canUseFeature, checkFeature, useFeature } from "../../../../manager/features/use-feature.ts";
+import {
+  canUseFeature,
+  checkFeature,
+  useFeature,
+} from "../../../../manager/features/use-feature.ts";
 import { routeInheritance } from "../../../../model/features/features.ts";
 import { nameOf, specName } from "../../../../model/object-name.ts";
 import { releasesOf, stackOfSpec } from "../../../../model/releases.ts";
@@ -15,6 +19,11 @@ import { inheritanceWarnings } from "./inheritance-warnings.ts";
 import { planOwners, type WriteKind } from "./plan-owners.ts";
 import { inherits, type RouteOwner, routedServices, routeOwner } from "./route-owners.ts";
 import { inheritedOptions, sitesInEffect } from "./sites-in-effect.ts";
+
+interface RecordOptions extends Pick<WriteKind, "stateOf"> {
+  /** The names of the routes that the deploy is known to give to another service. */
+  readonly moving?: ReadonlySet<string>;
+}
 
 /** Throws FAILED_PRECONDITION if a route turns an option off, and a manager could not read that. */
 export function checkTurnedOff(view: StoreView, spec: ServiceSpec): void {
@@ -29,7 +38,7 @@ export function recordInheritance(
   tx: Transaction,
   spec: ServiceSpec | null,
   stored: Service | undefined,
-  stateOf?: WriteKind["stateOf"],
+  { stateOf, moving }: RecordOptions = {},
 ): AdmissionRecord {
   if (!isRouted(spec) && !isRouted(stored?.spec)) return {};
   const [name, stack] = [specName(spec ?? stored?.spec), stackOfSpec(spec ?? stored?.spec)];
@@ -50,14 +59,16 @@ export function recordInheritance(
   if (canInherit && (turnsAnyOff(spec) || reliesOnInheritance(after)))
     useFeature(tx, routeInheritance, `service ${name}`);
   const removedOf = (wanted: string) =>
-    after.find((owner) => owner.name === wanted)?.removed.map(({ text, state }) => ({ text, state }));
+    after
+      .find((owner) => owner.name === wanted)
+      ?.removed.map(({ text, state }) => ({ text, state }));
   for (const other of services) {
     const removed = removedOf(nameOf(other));
     if (nameOf(other) === name || !other.inheritance || !removed) continue;
     if (!isDeepStrictEqual(removed, other.inheritance.removed))
       tx.update("service", { ...other, inheritance: { ...other.inheritance, removed } });
   }
-  const warnings = inheritanceWarnings(before, after, name);
+  const warnings = inheritanceWarnings(before, after, name, moving);
   if (!after.find((owner) => owner.name === name)?.inherits) return { warnings };
   const inheritance: RouteInheritance = {
     lastFormerRevision: lastFormerRevisionOf(stored, undone !== undefined),
@@ -68,7 +79,9 @@ export function recordInheritance(
 
 function lastFormerRevisionOf(stored: Service | undefined, isUndo: boolean): number {
   if (isUndo) return stored?.inheritance?.lastFormerRevision ?? 0;
-  return stored && isRouted(stored.spec) && !inherits(stored) ? currentRevisionOf(stored).number : 0;
+  return stored && isRouted(stored.spec) && !inherits(stored)
+    ? currentRevisionOf(stored).number
+    : 0;
 }
 
 /** Undefined unless a release of the stack is being undone. */

@@ -33,9 +33,17 @@ export function routedServices(
   const createdMs = ({ meta }: Service) => Math.floor(timestampMs(meta?.createdAt));
   return [...view.all("service")]
     .filter(
-      ({ spec, pendingDelete }) => !pendingDelete && (isRouted(spec) || included.has(specName(spec))),
+      ({ spec, pendingDelete }) =>
+        !pendingDelete && (isRouted(spec) || included.has(specName(spec))),
     )
     .sort((a, b) => createdMs(a) - createdMs(b) || (a.id < b.id ? -1 : 1));
+}
+
+export function routeOwners(
+  view: StoreView,
+  included?: Pick<ReadonlySet<string>, "has">,
+): RouteOwner[] {
+  return routedServices(view, included).map(routeOwner);
 }
 
 export function routeOwner(service: Service): RouteOwner {
@@ -52,7 +60,9 @@ export function routeOwner(service: Service): RouteOwner {
   return { ...owner, routes };
 }
 
-export function ownerOfSpec(spec: ServiceSpec | null): Pick<RouteOwner, "name" | "stack" | "routes"> {
+export function ownerOfSpec(
+  spec: ServiceSpec | null,
+): Pick<RouteOwner, "name" | "stack" | "routes"> {
   return {
     name: specName(spec),
     stack: stackOfSpec(spec),

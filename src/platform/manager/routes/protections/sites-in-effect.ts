@@ -124,7 +124,9 @@ function inherit(written: Route, chain: readonly Source[]): Pick<Site, "route" |
       if (hasProtection(source.route, name) || turnsOff(source.route, name)) sources[name] = source;
   if (chain.length === 1) return { route: written, sources };
   const start = chain.findLastIndex(({ route }) => turnsOff(route, "deny"));
-  const denied = chain.slice(Math.max(start, 0)).flatMap(({ route }) => route.denied?.subnets ?? []);
+  const denied = chain
+    .slice(Math.max(start, 0))
+    .flatMap(({ route }) => route.denied?.subnets ?? []);
   const login = sources.login?.route.login;
   const route = {
     ...written,

@@ -1,5 +1,3 @@
-import { routedServices, routeOwner } from "../../routes/protections/route-owners.ts";
-import { routesInEffect, sitesInEffect } from "../../routes/protections/sites-in-effect.ts";
 import {
   fileOptions,
   type RouteFileKind,
@@ -17,6 +15,8 @@ import { specName } from "../../../../model/object-name.ts";
 import { filesOfRoutes, type RouteFile } from "../../../../model/routes/route-options.ts";
 import { routesOf } from "../../../../model/routes/service-routes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { routeOwner, routeOwners } from "../../routes/protections/route-owners.ts";
+import { routesInEffect, sitesInEffect } from "../../routes/protections/sites-in-effect.ts";
 
 // Routes refer to a secret or config by name and always use its current version, so changing a password restarts no
 // task.
@@ -44,7 +44,7 @@ export function checkContentForRoutes(
  * services.
  */
 export function servicesRouting(view: StoreView, file: RouteFile): DependentService[] {
-  const sites = sitesInEffect(routedServices(view).map(routeOwner));
+  const sites = sitesInEffect(routeOwners(view));
   return [...view.all("service")].flatMap((service) => {
     const specs = service.pendingDelete ? [] : [service.spec, specToReturnTo(service)];
     const files = filesOfRoutes([

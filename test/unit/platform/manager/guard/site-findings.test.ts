@@ -1,5 +1,4 @@
-import { parseRoute, parseRoutes } from "../../../../../src/api/syntax/routes/route-text.ts";
-import { lostRestrictions } from "../../../../../src/platform/manager/guard/lost-restrictions.ts";
+import { parseRoutes } from "../../../../../src/api/syntax/routes/route-text.ts";
 import { siteFindings } from "../../../../../src/platform/manager/guard/site-findings.ts";
 import { table } from "../../../../support/tables.ts";
 
@@ -9,6 +8,8 @@ const service =
     name,
     stack: "shop",
     routes: parseRoutes(label),
+    inherits: true,
+    removed: [],
     wantsTasks,
   });
 const [web, api] = [service("web"), service("api")];
@@ -52,7 +53,7 @@ table(
     ],
     "none if it had no task": [[[web("a:80", false)], [web("a:81", false)]], ""],
     "none in maintenance": [
-      [[web("a:80")], [web("a:80", false)], [{ host: "a", stack: "shop" }]],
+      [[web("a:80")], [web("a:80", false)], { maintenance: [{ host: "a", stack: "shop" }] }],
       "",
     ],
     "none for a route that was not in force": [
@@ -63,25 +64,38 @@ table(
 );
 
 table(
-  "the restrictions that a route loses",
-  ([before, after]: [string, string]) =>
-    lostRestrictions(parseRoute(`a:80,${before}`), parseRoute(`a:80,${after}`)).join(),
+  "the protections that sites lose",
+  ([before, after, isRollback]: [string, string, boolean?]) =>
+    siteFindings([web(before)], [web(after)], { isRollback })
+      .flatMap(({ kind, name }) => (kind === "access" ? name : []))
+      .join(),
   {
-    "login and allow": [
-      ["login=staff,allow=10.0.0.0/8,sticky", "sticky"],
-      "allow=10.0.0.0/8,login=staff",
+    "each under its name": [
+      ["a:80,login=x,allow=10.0.0.0/8,deny=10.0.0.1", "a:80"],
+      "login:a,allow:a,deny:a",
     ],
-    "the whole deny list": [["deny=192.0.2.1,sticky", "sticky"], "deny=192.0.2.1/32"],
-    "those that a new deny replaces": [
-      ["deny=192.0.2.1,rate=5/s", "deny=192.0.2.2"],
-      "deny=192.0.2.1/32,rate=5/s",
+    "not a rate limit": [["a:80,rate=5/s", "a:80,sticky"], ""],
+    "not a part of a list": [["a:80,deny=10.0.0.1,deny=10.0.0.2", "a:80,deny=10.0.0.3"], ""],
+    "not for other values": [["a:80,login=x,allow=10.0.0.1", "a:80,login=y,allow=10.0.0.2"], ""],
+    "not one that is turned off": [["a:80,login=x;a/b:80", "a:80,login=off;a/b:80"], ""],
+    "also that in a rollback": [["a:80,login=x", "a:80,login=off", true], "login:a"],
+    "an inherited one": [["a:80,login=x;a/b:80", "a:80;a/b:80"], "login:a,login:a/b"],
+    "not one that is inherited instead": [["a:80,login=x;a/b:80,login=x", "a:80,login=x;a/b:80"], ""],
+    "not for a new path": [["a:80,login=x", "a:80,login=x;a/b:80;a/c:80,login=off"], ""],
+    "one below an earlier off": [
+      ["a:80,login=off;a/b:80,login=x", "a:80,login=off;a/b:80"],
+      "login:a/b",
     ],
-    "none for a further deny": [["deny=192.0.2.1", "deny=192.0.2.1,deny=192.0.2.2"], ""],
-    "none for a wider deny": [["deny=192.0.2.1", "deny=192.0.2.0/24"], ""],
-    "none for lifted limits": [["deny=192.0.2.1,deny=192.0.2.2,rate=5/s", "deny=192.0.2.2"], ""],
-    "none for other values": [
-      ["login=a,allow=10.0.0.1,rate=5/s", "login=b,allow=10.0.0.2,rate=9/s"],
+    "not a replaced deny list that is turned off": [
+      ["a:80,deny=off,deny=10.0.0.1", "a:80,deny=off"],
       "",
     ],
+    "that of a wildcard": [["*.a:80,login=x", "*.a:80,login=x;w.a:80"], "login:w.a"],
+    "that of a wildcard's path": [
+      ["*.a:80;*.a/b:80,login=x", "*.a:80;*.a/b:80,login=x;w.a:80"],
+      "login:w.a/b",
+    ],
+    "that of a path, if the port changes too": [["a:80;a/b:80,login=x", "a:81"], "login:a/b"],
+    "not that of a path to another server": [["a:80;a/b:81,login=x", "a:80"], ""],
   },
 );

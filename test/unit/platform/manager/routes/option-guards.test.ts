@@ -58,6 +58,7 @@ table(
     routeAssignment(
       stateWith({ ...files, network: [aNetwork({ spec: { ingress: true } })], ...given }),
       aRoutedService("web", routes),
+      new Map(),
     ),
   {
     "a login and a page": [

@@ -6,6 +6,7 @@ import { must } from "../../../../../src/base/assert.ts";
 import { redirectLoops } from "../../../../../src/model/routes/redirect-loops.ts";
 import { listRoutes } from "../../../../../src/platform/manager/routes/list-routes.ts";
 import { routeAssignment } from "../../../../../src/platform/manager/routes/route-extras.ts";
+import { currentSites } from "../../../../../src/platform/manager/routes/route-items.ts";
 import { withExtras } from "../../../../../src/platform/worker/proxy/plans/route-options.ts";
 import { Deployer } from "../../../../../src/rest/access/stack/deployer.ts";
 import { stackWrites } from "../../../../../src/rest/access/stack/stack-writes.ts";
@@ -117,7 +118,7 @@ describe("the leader with options of routes", () => {
     const service = aService({ spec: specOf("a.test:80,allow=10.0.0.0/8,deny=10.0.0.1") });
     leader.memory.seed("service", service);
     const view = leader.memory.store.view();
-    const route = must(routeAssignment(view, service)?.routes[0], "the route");
+    const route = must(routeAssignment(view, service, currentSites(view))?.routes[0], "the route");
     assert.deepEqual([route.allowed, route.mask], [["10.0.0.0/8"], undefined]);
   });
 
@@ -125,7 +126,7 @@ describe("the leader with options of routes", () => {
     const service = aService({ spec: specOf("a.test:80,login=gone") });
     leader.memory.seed("service", service);
     const view = leader.memory.store.view();
-    const item = must(routeAssignment(view, service), "the routes");
+    const item = must(routeAssignment(view, service, currentSites(view)), "the routes");
     assert.deepEqual(
       item.routes.map((route) => withExtras(route, item).login?.users),
       [{}],

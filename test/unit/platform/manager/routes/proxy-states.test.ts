@@ -15,7 +15,7 @@ const current = "a.test:80,login=staff";
 
 /** The report of a node that was assigned this route, while the login's secret had this content. */
 function reportOf(route: string, { isApplied = true, logins = "a:new" } = {}): ProxyStatusInput {
-  const assignment = routeAssignment(viewWith([], logins), serviceWith(route));
+  const assignment = routeAssignment(viewWith([], logins), serviceWith(route), new Map());
   const digest = routesDigestOf(assignment ? [assignment] : []);
   return { problems: ["a problem"], routes: { digest, isApplied } };
 }

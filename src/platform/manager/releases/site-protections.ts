@@ -1,0 +1,45 @@
+import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
+import type { Release } from "../../../gen/skep/Release.ts";
+import { isAccepted } from "../../../manager/control/guarded-update.ts";
+import type { StoreView } from "../../../store/store-view.ts";
+import { keepProtections } from "../routes/protections/keep-protections.ts";
+import { writeKindIn } from "../routes/protections/plan-owners.ts";
+import { routeOwners } from "../routes/protections/route-owners.ts";
+import type { Content } from "./content.ts";
+import { otherServices } from "./plan-steps.ts";
+
+/** Adjusts a rollback so that sites keep their protections, with a warning for each. */
+export function withSiteProtections(
+  view: StoreView,
+  content: Content,
+  request: CreateReleaseRequest,
+  releases: readonly Release[],
+): { readonly content: Content; readonly warnings: string[] } {
+  if (!request.isRollback) return { content, warnings: [] };
+  const { removals } = otherServices(view, request, content, releases);
+  const restored = new Map(
+    [...content.services, ...removals]
+      .filter(({ name }) => !request.keptServices.includes(name))
+      .map(({ name, spec }) => [name, spec]),
+  );
+  const { specs, warnings } = keepProtections(
+    routeOwners(view, restored),
+    restored,
+    writeKindIn(view),
+    (name) => isAccepted(request, name),
+  );
+  const services = content.services.map((step) => ({
+    ...step,
+    spec: specs.get(step.name) ?? step.spec,
+  }));
+  return { content: { ...content, services }, warnings };
+}
+
+/** Whether the release leaves everything that runs as it is. */
+export function leavesStackAlone({ steps, files, networks }: Release): boolean {
+  return (
+    steps.every(({ action }) => action === "STEP_KEEP" || action === "STEP_RECORD") &&
+    files.every(({ outcome }) => outcome === "unchanged") &&
+    !networks.some(({ isNew, getsEncrypted }) => isNew || getsEncrypted)
+  );
+}

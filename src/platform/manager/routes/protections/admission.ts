@@ -1,0 +1,75 @@
+import { accepts, answersIn } from "../../../../api/syntax/findings.ts";
+import { routeName } from "../../../../api/syntax/routes/route-text.ts";
+import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import type {
+  Admission,
+  AdmissionRecord,
+  PriorServiceState,
+  WriteSeries,
+} from "../../../../manager/control/admission.ts";
+import { specName } from "../../../../model/object-name.ts";
+import { releasesOf, stackOfSpec } from "../../../../model/releases.ts";
+import { isRouted, routesOf } from "../../../../model/routes/service-routes.ts";
+import type { StoreView, Transaction } from "../../../../store/store-view.ts";
+import { accessLosses } from "./access-losses.ts";
+import { keepProtections } from "./keep-protections.ts";
+import { planOwners, writeKindIn } from "./plan-owners.ts";
+import { recordInheritance } from "./record-inheritance.ts";
+import { routeOwners } from "./route-owners.ts";
+import { sitesInEffect } from "./sites-in-effect.ts";
+
+/** Keeps sites closed through the writes that nobody can or should be asked about. */
+export const routeProtections: Admission = {
+  adjustRollback(view, spec, isAccepted) {
+    const name = specName(spec);
+    const restored = new Map([[name, spec]]);
+    const kept = keepProtections(
+      routeOwners(view, restored),
+      restored,
+      writeKindIn(view),
+      isAccepted,
+    );
+    return { spec: kept.specs.get(name) ?? spec, warnings: kept.warnings };
+  },
+  record: (tx, { spec }, before) => recordWrite(tx, spec, before),
+  // Docker's tools cannot answer a finding about a removal, so a route that takes over stays closed.
+  beforeRemove: (tx, stored) =>
+    recordInheritance(tx, null, stored, { stateOf: () => "REMOVED_REPLACED" }),
+  recordRemoval: (tx, stored) => recordInheritance(tx, null, stored),
+};
+
+// A deploy writes one service at a time, so a route that moves is in no spec for a while.
+function recordWrite(
+  tx: Transaction,
+  spec: ServiceSpec | null,
+  { stored, series }: PriorServiceState,
+): AdmissionRecord {
+  if (spec === null || !stored || !isRouted(stored.spec))
+    return recordInheritance(tx, spec, stored);
+  const moving = routesOfRelease(tx, spec);
+  const served = series ? routesThatWouldOpen(tx, spec, series) : moving;
+  return recordInheritance(tx, spec, stored, {
+    stateOf: ({ route }) => (served.has(routeName(route)) ? "REMOVED_SERVED" : "REMOVED_INHERITED"),
+    moving,
+  });
+}
+
+/** Whether another service gets them later in the same series is not known yet. */
+function routesThatWouldOpen(view: StoreView, spec: ServiceSpec, series: WriteSeries): Set<string> {
+  const owners = routeOwners(view);
+  const after = planOwners(owners, new Map([[specName(spec), spec]]), writeKindIn(view));
+  const deployed = answersIn(view.byName("service", specName(spec))?.spec?.annotations?.labels);
+  const answers = answersIn(spec.annotations?.labels).filter(
+    (answer) => !deployed.includes(answer),
+  );
+  const losses = accessLosses(sitesInEffect(owners), sitesInEffect(after)).filter(
+    ({ name }) => !series.isAccepted(name) && !answers.some((answer) => accepts(answer, name)),
+  );
+  return new Set(losses.map(({ address }) => routeName(address)));
+}
+
+function routesOfRelease(view: StoreView, written: ServiceSpec): Set<string> {
+  const [release] = releasesOf(view, stackOfSpec(written));
+  const steps = release?.state === "RELEASE_DEPLOYING" ? release.steps : [];
+  return new Set(steps.flatMap(({ spec }) => routesOf(spec?.annotations?.labels)).map(routeName));
+}
