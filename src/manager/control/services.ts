@@ -1,9 +1,9 @@
-import type { UpdateServiceRequest } from "../../gen/skep/UpdateServiceRequest.ts";
 import { failedPrecondition } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { HandEdit } from "../../gen/skep/HandEdit.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import type { UpdateServiceRequest } from "../../gen/skep/UpdateServiceRequest.ts";
 import { withDatabaseClassification } from "../../model/database.ts";
 import { isReplicated } from "../../model/service-mode.ts";
 import {

@@ -1,4 +1,3 @@
-import { table } from "../../support/tables.ts";
 import assert from "node:assert/strict";
 import {
   parseRoute,
@@ -15,6 +14,7 @@ import {
 import { withRoutes, withUpdatedRoutes } from "../../../src/project/values/route-flags.ts";
 import { Deployer } from "../../../src/rest/access/stack/deployer.ts";
 import { aService, aServiceSpec, aTask, aTaskSpec } from "../../support/fakes/builders.ts";
+import { table } from "../../support/tables.ts";
 
 const annotations = (label: string) => ({ name: "web", labels: { "skep.routes": label } });
 const specOf = (label: string, more: ServiceSpecInput = {}) =>
@@ -120,7 +120,9 @@ describe("the text of a route", () => {
 table(
   "--route-add",
   ([before, added, removed]: [string, string, string[]?]) =>
-    withUpdatedRoutes({ "skep.routes": `a:80,${before}` }, [`a:81,${added}`], removed)["skep.routes"],
+    withUpdatedRoutes({ "skep.routes": `a:80,${before}` }, [`a:81,${added}`], removed)[
+      "skep.routes"
+    ],
   {
     "keeps only the protections": [
       ["sticky,login=x,allow=10.0.0.1,deny=10.0.0.2,rate=5/s", "hsts"],

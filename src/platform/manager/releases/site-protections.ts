@@ -2,9 +2,9 @@ import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseReques
 import type { Release } from "../../../gen/skep/Release.ts";
 import { isAccepted } from "../../../manager/control/guarded-update.ts";
 import type { StoreView } from "../../../store/store-view.ts";
-import { keepProtections } from "../routes/protections/keep-protections.ts";
-import { writeKindIn } from "../routes/protections/plan-owners.ts";
-import { routeOwners } from "../routes/protections/route-owners.ts";
+import { keepProtections } from "../protections/keep-protections.ts";
+import { writeKindIn } from "../protections/plan-owners.ts";
+import { routeOwners } from "../protections/route-owners.ts";
 import type { Content } from "./content.ts";
 import { otherServices } from "./plan-steps.ts";
 

@@ -15,8 +15,8 @@ import { specName } from "../../../../model/object-name.ts";
 import { filesOfRoutes, type RouteFile } from "../../../../model/routes/route-options.ts";
 import { routesOf } from "../../../../model/routes/service-routes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { routeOwner, routeOwners } from "../../routes/protections/route-owners.ts";
-import { routesInEffect, sitesInEffect } from "../../routes/protections/sites-in-effect.ts";
+import { routeOwner, routeOwners } from "../../protections/route-owners.ts";
+import { routesInEffect, sitesInEffect } from "../../protections/sites-in-effect.ts";
 
 // Routes refer to a secret or config by name and always use its current version, so changing a password restarts no
 // task.

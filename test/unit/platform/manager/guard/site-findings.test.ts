@@ -80,7 +80,10 @@ table(
     "not one that is turned off": [["a:80,login=x;a/b:80", "a:80,login=off;a/b:80"], ""],
     "also that in a rollback": [["a:80,login=x", "a:80,login=off", true], "login:a"],
     "an inherited one": [["a:80,login=x;a/b:80", "a:80;a/b:80"], "login:a,login:a/b"],
-    "not one that is inherited instead": [["a:80,login=x;a/b:80,login=x", "a:80,login=x;a/b:80"], ""],
+    "not one that is inherited instead": [
+      ["a:80,login=x;a/b:80,login=x", "a:80,login=x;a/b:80"],
+      "",
+    ],
     "not for a new path": [["a:80,login=x", "a:80,login=x;a/b:80;a/c:80,login=off"], ""],
     "one below an earlier off": [
       ["a:80,login=off;a/b:80,login=x", "a:80,login=off;a/b:80"],

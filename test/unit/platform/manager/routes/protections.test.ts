@@ -36,7 +36,9 @@ describe("the protections of sites", () => {
   const served = () =>
     listRoutes(view(), 0)
       .routes.flatMap(({ route, serviceName, problem }) =>
-        route && !problem ? [[routeName(route), serviceName, ...routeOptions(route)].join(" ")] : [],
+        route && !problem
+          ? [[routeName(route), serviceName, ...routeOptions(route)].join(" ")]
+          : [],
       )
       .join("; ");
   const openPaths = () =>
@@ -57,12 +59,17 @@ describe("the protections of sites", () => {
     const ingress = { annotations: { name: "ingress" }, ingress: true };
     leader.memory.seed("network", { id: "n", spec: ingress });
     for (const name of ["x", "y"])
-      await leader.control.createSecret({ spec: { annotations: { name }, data: Buffer.from("a:b") } });
+      await leader.control.createSecret({
+        spec: { annotations: { name }, data: Buffer.from("a:b") },
+      });
   });
 
   it("pass to longer paths, up to an off", async () => {
     await create("web", "a:80,login=x,allow=10.0.0.0/8,deny=10.0.0.1,rate=5/s;ab:80");
-    await create("api", "a/b:80,deny=10.0.0.2;a/b/c:80,login=y,deny=off;a/h:80,login=off,allow=off");
+    await create(
+      "api",
+      "a/b:80,deny=10.0.0.2;a/b/c:80,login=y,deny=off;a/h:80,login=off,allow=off",
+    );
     assert.deepEqual(served().split("; ").slice(1), [
       "a/b api allow=10.0.0.0/8 deny=10.0.0.1/32 deny=10.0.0.2/32 login=x",
       "a/b/c api deny=off allow=10.0.0.0/8 login=y",
@@ -79,7 +86,10 @@ describe("the protections of sites", () => {
     assignments.reset(view());
     const previous = serviceNamed("web");
     assert.match(await update("web", "a:80,login=x"), /a\/b now inherits the login of a/);
-    assignments.apply({ kind: "update", table: "service", object: serviceNamed("web"), previous }, view());
+    assignments.apply(
+      { kind: "update", table: "service", object: serviceNamed("web"), previous },
+      view(),
+    );
     const item = assignments.itemOf(`route/${serviceNamed("api").id}`, "", view())?.route;
     assert.deepEqual([item?.routes[0]?.login, item?.extras?.logins[0]?.secret], ["x", "x"]);
   });
@@ -141,7 +151,10 @@ describe("the protections of sites", () => {
 
   it("go if a stack deploy has the answer", async () => {
     await create("web", "a:80;a/b:80,login=x");
-    await write("web", { spec: specOf("web", "a:80", { "skep.accept": "login:a/b" }), ...inDockerDeploy });
+    await write("web", {
+      spec: specOf("web", "a:80", { "skep.accept": "login:a/b" }),
+      ...inDockerDeploy,
+    });
     assert.equal(served(), "a web");
   });
 
@@ -161,7 +174,9 @@ describe("the protections of sites", () => {
   });
 
   it("keep a secret with the name off that an earlier release has stored", async () => {
-    await leader.control.createSecret({ spec: { annotations: { name: "off" }, data: Buffer.from("a:b") } });
+    await leader.control.createSecret({
+      spec: { annotations: { name: "off" }, data: Buffer.from("a:b") },
+    });
     seed("web", "a:80,login=off");
     assert.equal(listRoutes(view(), 0).routes[0]?.route?.login, "off");
     await assert.rejects(update("web", "a:81,login=off"), /login:a/);

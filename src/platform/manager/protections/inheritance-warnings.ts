@@ -3,8 +3,8 @@ import {
   accessOptions,
   hasProtection,
   turnsOff,
-} from "../../../../api/syntax/routes/protections.ts";
-import { routeName } from "../../../../api/syntax/routes/route-text.ts";
+} from "../../../api/syntax/routes/protections.ts";
+import { routeName } from "../../../api/syntax/routes/route-text.ts";
 import type { RouteOwner } from "./route-owners.ts";
 import {
   inheritedOptions,
@@ -19,8 +19,10 @@ export function inheritanceWarnings(
   before: readonly RouteOwner[],
   after: readonly RouteOwner[],
   written: string,
-  moving: ReadonlySet<string> = new Set(),
+  announced: readonly RouteOwner[] = [],
 ): string[] {
+  // A route that the release is about to write is not missing.
+  const moving = new Set(sitesInEffect(announced).keys());
   const [earlier, sites] = [sitesInEffect(before), sitesInEffect(after)];
   const hosts = after.find(({ name }) => name === written)?.routes.map(({ host }) => host);
   return [

@@ -1,21 +1,21 @@
-import { accepts, answersIn } from "../../../../api/syntax/findings.ts";
-import { routeName } from "../../../../api/syntax/routes/route-text.ts";
-import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import { accepts, answersIn } from "../../../api/syntax/findings.ts";
+import { routeName } from "../../../api/syntax/routes/route-text.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type {
   Admission,
   AdmissionRecord,
   PriorServiceState,
   WriteSeries,
-} from "../../../../manager/control/admission.ts";
-import { specName } from "../../../../model/object-name.ts";
-import { releasesOf, stackOfSpec } from "../../../../model/releases.ts";
-import { isRouted, routesOf } from "../../../../model/routes/service-routes.ts";
-import type { StoreView, Transaction } from "../../../../store/store-view.ts";
+} from "../../../manager/control/admission.ts";
+import { specName } from "../../../model/object-name.ts";
+import { releasesOf, stackOfSpec } from "../../../model/releases.ts";
+import { isRouted } from "../../../model/routes/service-routes.ts";
+import type { StoreView, Transaction } from "../../../store/store-view.ts";
 import { accessLosses } from "./access-losses.ts";
 import { keepProtections } from "./keep-protections.ts";
 import { planOwners, writeKindIn } from "./plan-owners.ts";
 import { recordInheritance } from "./record-inheritance.ts";
-import { routeOwners } from "./route-owners.ts";
+import { ownerOfSpec, type RouteOwner, routeOwners } from "./route-owners.ts";
 import { sitesInEffect } from "./sites-in-effect.ts";
 
 /** Keeps sites closed through the writes that nobody can or should be asked about. */
@@ -44,13 +44,12 @@ function recordWrite(
   spec: ServiceSpec | null,
   { stored, series }: PriorServiceState,
 ): AdmissionRecord {
-  if (spec === null || !stored || !isRouted(stored.spec))
-    return recordInheritance(tx, spec, stored);
-  const moving = routesOfRelease(tx, spec);
-  const served = series ? routesThatWouldOpen(tx, spec, series) : moving;
+  if (spec === null || (!isRouted(spec) && !isRouted(stored?.spec))) return {};
+  const announced = ownersAfterRelease(tx, spec);
+  const served = series ? routesThatWouldOpen(tx, spec, series) : sitesInEffect(announced);
   return recordInheritance(tx, spec, stored, {
     stateOf: ({ route }) => (served.has(routeName(route)) ? "REMOVED_SERVED" : "REMOVED_INHERITED"),
-    moving,
+    announced,
   });
 }
 
@@ -68,8 +67,8 @@ function routesThatWouldOpen(view: StoreView, spec: ServiceSpec, series: WriteSe
   return new Set(losses.map(({ address }) => routeName(address)));
 }
 
-function routesOfRelease(view: StoreView, written: ServiceSpec): Set<string> {
+function ownersAfterRelease(view: StoreView, written: ServiceSpec): RouteOwner[] {
   const [release] = releasesOf(view, stackOfSpec(written));
   const steps = release?.state === "RELEASE_DEPLOYING" ? release.steps : [];
-  return new Set(steps.flatMap(({ spec }) => routesOf(spec?.annotations?.labels)).map(routeName));
+  return steps.map(({ spec }) => ({ ...ownerOfSpec(spec), inherits: true, removed: [] }));
 }

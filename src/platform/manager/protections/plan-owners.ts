@@ -1,9 +1,9 @@
-import { accessOptions, protectionOptions } from "../../../../api/syntax/routes/protections.ts";
-import { parseRoute, routeName, routeText } from "../../../../api/syntax/routes/route-text.ts";
-import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
-import { canUseFeature } from "../../../../manager/features/use-feature.ts";
-import { routeInheritance } from "../../../../model/features/features.ts";
-import type { StoreView } from "../../../../store/store-view.ts";
+import { accessOptions, protectionOptions } from "../../../api/syntax/routes/protections.ts";
+import { parseRoute, routeName, routeText } from "../../../api/syntax/routes/route-text.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import { canUseFeature } from "../../../manager/features/use-feature.ts";
+import { routeInheritance } from "../../../model/features/features.ts";
+import type { StoreView } from "../../../store/store-view.ts";
 import { type FormerRoute, ownerOfSpec, type RouteOwner } from "./route-owners.ts";
 import { enclosingNames, type Site, siteFinder, sitesInEffect } from "./sites-in-effect.ts";
 
@@ -15,6 +15,8 @@ export interface WriteKind {
   readonly startsInheritance: boolean;
   /** The state in which a route's protections outlast it; undefined if they do not. */
   readonly stateOf?: (site: Site) => FormerRoute["state"] | undefined;
+  /** The services as a release in progress will leave them. A new path inherits before its shorter route is written. */
+  readonly announced?: readonly RouteOwner[] | undefined;
 }
 
 export function writeKindIn(view: StoreView): WriteKind {
@@ -25,7 +27,7 @@ export function writeKindIn(view: StoreView): WriteKind {
 export function planOwners(
   before: readonly RouteOwner[],
   planned: PlannedSpecs,
-  { startsInheritance, stateOf = () => "REMOVED_INHERITED" }: WriteKind,
+  { startsInheritance, stateOf = () => "REMOVED_INHERITED", announced = [] }: WriteKind,
 ): RouteOwner[] {
   const earlier = new Map(before.map((owner) => [owner.name, owner]));
   const owners = new Map(earlier);
@@ -35,7 +37,7 @@ export function planOwners(
     else owners.set(name, { ...ownerOfSpec(spec), inherits, removed: [] });
   }
   const after = [...owners.values()];
-  const removed = removedRoutes(before, after, stateOf);
+  const removed = [...removedRoutes(before, after, stateOf), ...announcedRoutes(before, announced)];
   return after.map((owner) => {
     // The routes before the write count too, because an automatic rollback may restore them.
     const routes = [...owner.routes, ...(earlier.get(owner.name)?.routes ?? [])];
@@ -79,6 +81,16 @@ function removedRoutes(
     else removed.delete(name);
   }
   return [...removed.values()];
+}
+
+// Only those without any path so far, so that the undo of the release leaves no trace of them.
+function announcedRoutes(before: readonly RouteOwner[], announced: readonly RouteOwner[]) {
+  if (announced.length === 0) return [];
+  const existing = new Set(before.flatMap(({ routes }) => routes.flatMap(enclosingNames)));
+  return [...sitesInEffect(announced)].flatMap(([name, site]) => {
+    const entry = existing.has(name) ? undefined : formerRoute(site);
+    return entry ? { entry, stack: site.service.stack, holder: site.service.name } : [];
+  });
 }
 
 /** Undefined if the route protects nothing by itself. */

@@ -1,12 +1,12 @@
-import { protectionOptions, withOptions } from "../../../../api/syntax/routes/protections.ts";
+import { protectionOptions, withOptions } from "../../../api/syntax/routes/protections.ts";
 import {
   routeName,
   routeNameIn,
   routeText,
   routeTexts,
-} from "../../../../api/syntax/routes/route-text.ts";
-import { routesIn, routesLabel } from "../../../../api/syntax/service-labels.ts";
-import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+} from "../../../api/syntax/routes/route-text.ts";
+import { routesIn, routesLabel } from "../../../api/syntax/service-labels.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import { type AccessLoss, accessLosses } from "./access-losses.ts";
 import { optionsText } from "./inheritance-warnings.ts";
 import { type PlannedSpecs, planOwners, type WriteKind } from "./plan-owners.ts";

@@ -1,29 +1,24 @@
 import { isDeepStrictEqual } from "node:util";
-import { routeName } from "../../../../api/syntax/routes/route-text.ts";
-import type { RouteInheritance } from "../../../../gen/skep/RouteInheritance.ts";
-import type { Service } from "../../../../gen/skep/Service.ts";
-import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
-import type { AdmissionRecord } from "../../../../manager/control/admission.ts";
+import { routeName } from "../../../api/syntax/routes/route-text.ts";
+import type { RouteInheritance } from "../../../gen/skep/RouteInheritance.ts";
+import type { Service } from "../../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import type { AdmissionRecord } from "../../../manager/control/admission.ts";
 import {
   canUseFeature,
   checkFeature,
   useFeature,
-} from "../../../../manager/features/use-feature.ts";
-import { routeInheritance } from "../../../../model/features/features.ts";
-import { nameOf, specName } from "../../../../model/object-name.ts";
-import { releasesOf, stackOfSpec } from "../../../../model/releases.ts";
-import { isRouted, routesOf } from "../../../../model/routes/service-routes.ts";
-import { currentRevisionOf } from "../../../../model/specs/revisions.ts";
-import type { StoreView, Transaction } from "../../../../store/store-view.ts";
+} from "../../../manager/features/use-feature.ts";
+import { routeInheritance } from "../../../model/features/features.ts";
+import { nameOf, specName } from "../../../model/object-name.ts";
+import { releasesOf, stackOfSpec } from "../../../model/releases.ts";
+import { isRouted, routesOf } from "../../../model/routes/service-routes.ts";
+import { currentRevisionOf } from "../../../model/specs/revisions.ts";
+import type { StoreView, Transaction } from "../../../store/store-view.ts";
 import { inheritanceWarnings } from "./inheritance-warnings.ts";
 import { planOwners, type WriteKind } from "./plan-owners.ts";
 import { inherits, type RouteOwner, routedServices, routeOwner } from "./route-owners.ts";
 import { inheritedOptions, sitesInEffect } from "./sites-in-effect.ts";
-
-interface RecordOptions extends Pick<WriteKind, "stateOf"> {
-  /** The names of the routes that the deploy is known to give to another service. */
-  readonly moving?: ReadonlySet<string>;
-}
 
 /** Throws FAILED_PRECONDITION if a route turns an option off, and a manager could not read that. */
 export function checkTurnedOff(view: StoreView, spec: ServiceSpec): void {
@@ -38,7 +33,7 @@ export function recordInheritance(
   tx: Transaction,
   spec: ServiceSpec | null,
   stored: Service | undefined,
-  { stateOf, moving }: RecordOptions = {},
+  { stateOf, announced }: Pick<WriteKind, "stateOf" | "announced"> = {},
 ): AdmissionRecord {
   if (!isRouted(spec) && !isRouted(stored?.spec)) return {};
   const [name, stack] = [specName(spec ?? stored?.spec), stackOfSpec(spec ?? stored?.spec)];
@@ -50,6 +45,7 @@ export function recordInheritance(
   const canInherit = canUseFeature(tx, routeInheritance);
   const after = planOwners(before, new Map([[name, spec]]), {
     startsInheritance: canInherit && !(undone && stored),
+    announced,
     // An undo leaves nothing of the routes that the release has added.
     stateOf: (site) =>
       undone?.has(routeName(site.route)) === false
@@ -68,7 +64,7 @@ export function recordInheritance(
     if (!isDeepStrictEqual(removed, other.inheritance.removed))
       tx.update("service", { ...other, inheritance: { ...other.inheritance, removed } });
   }
-  const warnings = inheritanceWarnings(before, after, name, moving);
+  const warnings = inheritanceWarnings(before, after, name, announced);
   if (!after.find((owner) => owner.name === name)?.inherits) return { warnings };
   const inheritance: RouteInheritance = {
     lastFormerRevision: lastFormerRevisionOf(stored, undone !== undefined),
