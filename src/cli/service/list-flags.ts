@@ -72,7 +72,7 @@ const lists = {
   route: {
     add: [
       "route",
-      "host name to serve by HTTPS: HOST[/PATH]:PORT[,sticky][,protocol=grpc][,http=serve][,allow=SUBNET][,deny=SUBNET][,rate=100/m][,compress]",
+      "host name to serve by HTTPS: HOST[/PATH]:PORT[,sticky][,protocol=grpc][,http=serve][,login=SECRET][,allow=SUBNET][,deny=SUBNET][,rate=100/m][,compress]",
     ],
     remove: ["host[/path]", "route"],
   },

@@ -19,7 +19,7 @@ import { restoreWarnings } from "../health/forecast/policy-warnings.ts";
 import { admitSpec } from "../monitoring/autoscaler/admit-spec.ts";
 import { recordManualChange } from "../releases/manual-changes.ts";
 import { checkRouteClaims } from "../routes/claims.ts";
-import { routeProtections } from "../protections/admission.ts";
+import { routeProtections } from "../routes/protections/admission.ts";
 import { admitNewService, admitRemoval } from "../stacks/expiry/admit.ts";
 import { servicesRouting } from "../stacks/file-versions/route-files.ts";
 import { changeContent } from "./file-rollout.ts";

@@ -10,8 +10,8 @@ import { specName } from "../../../model/object-name.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { isCertificateSecret } from "../certificates/user-certificates.ts";
-import { planOwners, writeKindIn } from "../protections/plan-owners.ts";
-import { type RouteOwner, routeOwners } from "../protections/route-owners.ts";
+import { planOwners, writeKindIn } from "../routes/protections/plan-owners.ts";
+import { type RouteOwner, routeOwners } from "../routes/protections/route-owners.ts";
 
 /** A snapshot of the state that the change guard compares before and after a write, to detect harmful changes. */
 export interface GuardedState {

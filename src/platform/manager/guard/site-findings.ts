@@ -4,8 +4,8 @@ import { protectionOptions } from "../../../api/syntax/routes/protections.ts";
 import { routeName } from "../../../api/syntax/routes/route-text.ts";
 import { fewNames } from "../../../base/lists.ts";
 import type { Maintenance } from "../../../gen/skep/Maintenance.ts";
-import { type AccessLoss, accessLosses } from "../protections/access-losses.ts";
-import { type Site, siteFinder, sitesInEffect } from "../protections/sites-in-effect.ts";
+import { type AccessLoss, accessLosses } from "../routes/protections/access-losses.ts";
+import { type Site, siteFinder, sitesInEffect } from "../routes/protections/sites-in-effect.ts";
 import type { Finding } from "./finding.ts";
 import type { RoutedService } from "./guarded-state.ts";
 

@@ -2,9 +2,7 @@ import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseReques
 import type { Release } from "../../../gen/skep/Release.ts";
 import { isAccepted } from "../../../manager/control/guarded-update.ts";
 import type { StoreView } from "../../../store/store-view.ts";
-import { keepProtections } from "../protections/keep-protections.ts";
-import { writeKindIn } from "../protections/plan-owners.ts";
-import { routeOwners } from "../protections/route-owners.ts";
+import { keepProtections } from "../routes/protections/keep-protections.ts";
 import type { Content } from "./content.ts";
 import { otherServices } from "./plan-steps.ts";
 
@@ -22,12 +20,7 @@ export function withSiteProtections(
       .filter(({ name }) => !request.keptServices.includes(name))
       .map(({ name, spec }) => [name, spec]),
   );
-  const { specs, warnings } = keepProtections(
-    routeOwners(view, restored),
-    restored,
-    writeKindIn(view),
-    (name) => isAccepted(request, name),
-  );
+  const { specs, warnings } = keepProtections(view, restored, (name) => isAccepted(request, name));
   const services = content.services.map((step) => ({
     ...step,
     spec: specs.get(step.name) ?? step.spec,

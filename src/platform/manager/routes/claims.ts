@@ -8,7 +8,7 @@ import { stackOfSpec } from "../../../model/releases.ts";
 import { isRouted, routesOf } from "../../../model/routes/service-routes.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { checkRouteOptions } from "./check-options.ts";
-import { checkTurnedOff } from "../protections/record-inheritance.ts";
+import { checkTurnedOff } from "./protections/record-inheritance.ts";
 import { listProxies } from "./route-warnings.ts";
 
 /** Limited because every proxy holds all routes in memory. */

@@ -9,7 +9,7 @@ import { rankRoutes } from "../../../model/routes/route-precedence.ts";
 import { portOnTask, routedPorts } from "../../../model/routes/service-routes.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { optionProblems } from "./check-options.ts";
-import { inheritedOptions, type Site, sourceText } from "../protections/sites-in-effect.ts";
+import { inheritedOptions, type Site, sourceText } from "./protections/sites-in-effect.ts";
 import { outdatedProxies } from "./proxy-states.ts";
 import { currentSites, routeItems } from "./route-items.ts";
 import { listProxies, proxyWarnings } from "./route-warnings.ts";

@@ -8,8 +8,8 @@ import { canaryPercentOf } from "../../../model/canary.ts";
 import { isRouted } from "../../../model/routes/service-routes.ts";
 import type { StoreEvent } from "../../../store/objects.ts";
 import type { StoreView } from "../../../store/store-view.ts";
-import { routeOwner } from "../protections/route-owners.ts";
-import type { Sites } from "../protections/sites-in-effect.ts";
+import { routeOwner } from "./protections/route-owners.ts";
+import type { Sites } from "./protections/sites-in-effect.ts";
 import { routeAssignment, routesConcerned } from "./route-extras.ts";
 import { certificateItem, currentSites, getsRoutes, proxyItem } from "./route-items.ts";
 

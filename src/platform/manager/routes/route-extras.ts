@@ -11,7 +11,7 @@ import { messageCodec } from "../../../rpc/load-proto.ts";
 import type { StoreEvent } from "../../../store/objects.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { isSameFile, routeFileProblem } from "../stacks/file-versions/route-files.ts";
-import type { Sites } from "../protections/sites-in-effect.ts";
+import type { Sites } from "./protections/sites-in-effect.ts";
 import { routeItem } from "./route-items.ts";
 
 const codec = messageCodec<RouteAssignmentInput, RouteAssignment>("RouteAssignment");

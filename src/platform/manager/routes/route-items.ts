@@ -13,8 +13,8 @@ import { timestampMs } from "../../../model/time.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { ejectionPolicy } from "../traffic/ejections.ts";
 import { routeWeights } from "../traffic/weights.ts";
-import { routedServices, routeOwner, routeOwners } from "../protections/route-owners.ts";
-import { routesInEffect, type Sites, sitesInEffect } from "../protections/sites-in-effect.ts";
+import { routedServices, routeOwner, routeOwners } from "./protections/route-owners.ts";
+import { routesInEffect, type Sites, sitesInEffect } from "./protections/sites-in-effect.ts";
 
 /** The sites of all services. Scans them. */
 export function currentSites(view: StoreView): Sites {

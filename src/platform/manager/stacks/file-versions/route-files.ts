@@ -15,8 +15,6 @@ import { specName } from "../../../../model/object-name.ts";
 import { filesOfRoutes, type RouteFile } from "../../../../model/routes/route-options.ts";
 import { routesOf } from "../../../../model/routes/service-routes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { routeOwner, routeOwners } from "../../protections/route-owners.ts";
-import { routesInEffect, sitesInEffect } from "../../protections/sites-in-effect.ts";
 
 // Routes refer to a secret or config by name and always use its current version, so changing a password restarts no
 // task.
@@ -44,13 +42,9 @@ export function checkContentForRoutes(
  * services.
  */
 export function servicesRouting(view: StoreView, file: RouteFile): DependentService[] {
-  const sites = sitesInEffect(routeOwners(view));
   return [...view.all("service")].flatMap((service) => {
     const specs = service.pendingDelete ? [] : [service.spec, specToReturnTo(service)];
-    const files = filesOfRoutes([
-      ...specs.flatMap((spec) => routesOf(spec?.annotations?.labels)),
-      ...(service.pendingDelete ? [] : routesInEffect(routeOwner(service), sites)),
-    ]);
+    const files = filesOfRoutes(specs.flatMap((spec) => routesOf(spec?.annotations?.labels)));
     return files.some((candidate) => isSameFile(candidate, file))
       ? { service, note: " (in a route)" }
       : [];

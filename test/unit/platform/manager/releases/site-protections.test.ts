@@ -17,7 +17,9 @@ describe("the protections of sites in a release", () => {
   const sites = () =>
     listRoutes(cluster.view, 0)
       .routes.flatMap(({ route, problem }) =>
-        route && !problem ? `${routeName(route)} ${route.allowed.length > 0 ? "closed" : "open"}` : [],
+        route && !problem
+          ? `${routeName(route)} ${route.allowed.length > 0 ? "closed" : "open"}`
+          : [],
       )
       .join(", ");
   const afterApi = { api: "service_healthy" };
@@ -31,7 +33,10 @@ describe("the protections of sites in a release", () => {
   });
 
   it("cover a new path before the service with the shorter route is created", async () => {
-    const services = [routed("api", "api:1", "a/b:80"), routed("web", "web:1", `a:80,${closed}`, afterApi)];
+    const services = [
+      routed("api", "api:1", "a/b:80"),
+      routed("web", "web:1", `a:80,${closed}`, afterApi),
+    ];
     const { warnings } = await cluster.request({ services });
     await cluster.finish();
     assert.deepEqual([...seen].filter(Boolean), ["a/b closed", "a closed, a/b closed"]);
@@ -44,7 +49,10 @@ describe("the protections of sites in a release", () => {
     });
     seen.clear();
     await cluster.deploy({
-      services: [routed("api", "api:2", "a:80"), routed("web", "web:1", `a/b:80,${closed}`, afterApi)],
+      services: [
+        routed("api", "api:2", "a:80"),
+        routed("web", "web:1", `a/b:80,${closed}`, afterApi),
+      ],
     });
     assert.deepEqual([...seen], ["a open, a/b closed"]);
   });
@@ -69,7 +77,7 @@ describe("the protections of sites in a release", () => {
   });
 
   it("need an answer in a rollback that would change nothing else", async () => {
-    await cluster.deploy({ services: [routed("web", "web:1", "a:80,allow=off")] });
+    await cluster.deploy({ services: [routed("web", "web:1", "a:80")] });
     await cluster.deploy({ services: [routed("web", "web:1", `a:80,${closed}`)] });
     await assert.rejects(cluster.request({ isRollback: true }), /allow:a/);
     assert.equal(sites(), "a closed");

@@ -1,16 +1,17 @@
-import { accepts, answersIn } from "../../../api/syntax/findings.ts";
-import { routeName } from "../../../api/syntax/routes/route-text.ts";
-import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import { accepts, answersIn } from "../../../../api/syntax/findings.ts";
+import { routeName } from "../../../../api/syntax/routes/route-text.ts";
+import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import type {
   Admission,
   AdmissionRecord,
   PriorServiceState,
   WriteSeries,
-} from "../../../manager/control/admission.ts";
-import { specName } from "../../../model/object-name.ts";
-import { releasesOf, stackOfSpec } from "../../../model/releases.ts";
-import { isRouted } from "../../../model/routes/service-routes.ts";
-import type { StoreView, Transaction } from "../../../store/store-view.ts";
+} from "../../../../manager/control/admission.ts";
+import { checkUnused } from "../../../../manager/control/secrets-and-configs.ts";
+import { specName } from "../../../../model/object-name.ts";
+import { releasesOf, stackOfSpec } from "../../../../model/releases.ts";
+import { isRouted } from "../../../../model/routes/service-routes.ts";
+import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { accessLosses } from "./access-losses.ts";
 import { keepProtections } from "./keep-protections.ts";
 import { planOwners, writeKindIn } from "./plan-owners.ts";
@@ -22,19 +23,22 @@ import { sitesInEffect } from "./sites-in-effect.ts";
 export const routeProtections: Admission = {
   adjustRollback(view, spec, isAccepted) {
     const name = specName(spec);
-    const restored = new Map([[name, spec]]);
-    const kept = keepProtections(
-      routeOwners(view, restored),
-      restored,
-      writeKindIn(view),
-      isAccepted,
-    );
+    const kept = keepProtections(view, new Map([[name, spec]]), isAccepted);
     return { spec: kept.specs.get(name) ?? spec, warnings: kept.warnings };
   },
   record: (tx, { spec }, before) => recordWrite(tx, spec, before),
   // Docker's tools cannot answer a finding about a removal, so a route that takes over stays closed.
   beforeRemove: (tx, stored) =>
     recordInheritance(tx, null, stored, { stateOf: () => "REMOVED_REPLACED" }),
+  checkFileRemoval(view, kind, name) {
+    const users = [...sitesInEffect(routeOwners(view)).values()].flatMap(({ route, service }) =>
+      route.login?.toLowerCase() === name.toLowerCase() ? service.name : [],
+    );
+    const dependents = [...new Set(users)]
+      .flatMap((user) => view.byName("service", user) ?? [])
+      .map((service) => ({ service, note: " (in a route that inherits its login)" }));
+    if (kind === "secret") checkUnused(kind, name, dependents);
+  },
   recordRemoval: (tx, stored) => recordInheritance(tx, null, stored),
 };
 

@@ -3,8 +3,8 @@ import {
   accessOptions,
   hasProtection,
   turnsOff,
-} from "../../../api/syntax/routes/protections.ts";
-import { routeName } from "../../../api/syntax/routes/route-text.ts";
+} from "../../../../api/syntax/routes/protections.ts";
+import { routeName } from "../../../../api/syntax/routes/route-text.ts";
 import type { RouteOwner } from "./route-owners.ts";
 import {
   inheritedOptions,

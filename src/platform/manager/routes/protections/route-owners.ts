@@ -1,15 +1,15 @@
-import { turnsOff } from "../../../api/syntax/routes/protections.ts";
-import { parseRoute } from "../../../api/syntax/routes/route-text.ts";
-import type { RemovedRoute } from "../../../gen/skep/RemovedRoute.ts";
-import type { Route } from "../../../gen/skep/Route.ts";
-import type { Service } from "../../../gen/skep/Service.ts";
-import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
-import { specName } from "../../../model/object-name.ts";
-import { stackOfSpec } from "../../../model/releases.ts";
-import { isRouted, routesOf } from "../../../model/routes/service-routes.ts";
-import { currentRevisionOf } from "../../../model/specs/revisions.ts";
-import { timestampMs } from "../../../model/time.ts";
-import type { StoreView } from "../../../store/store-view.ts";
+import { turnsOff } from "../../../../api/syntax/routes/protections.ts";
+import { parseRoute } from "../../../../api/syntax/routes/route-text.ts";
+import type { RemovedRoute } from "../../../../gen/skep/RemovedRoute.ts";
+import type { Route } from "../../../../gen/skep/Route.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import { specName } from "../../../../model/object-name.ts";
+import { stackOfSpec } from "../../../../model/releases.ts";
+import { isRouted, routesOf } from "../../../../model/routes/service-routes.ts";
+import { currentRevisionOf } from "../../../../model/specs/revisions.ts";
+import { timestampMs } from "../../../../model/time.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
 
 /** What decides the protections of a service's routes. */
 export interface RouteOwner {

@@ -3,9 +3,9 @@ import {
   accessOptions,
   hasProtection,
   turnsOff,
-} from "../../../api/syntax/routes/protections.ts";
-import { routeName } from "../../../api/syntax/routes/route-text.ts";
-import type { Route } from "../../../gen/skep/Route.ts";
+} from "../../../../api/syntax/routes/protections.ts";
+import { routeName } from "../../../../api/syntax/routes/route-text.ts";
+import type { Route } from "../../../../gen/skep/Route.ts";
 import type { RouteOwner } from "./route-owners.ts";
 
 /** A route that gets requests. */

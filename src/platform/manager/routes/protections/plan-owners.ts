@@ -1,9 +1,9 @@
-import { accessOptions, protectionOptions } from "../../../api/syntax/routes/protections.ts";
-import { parseRoute, routeName, routeText } from "../../../api/syntax/routes/route-text.ts";
-import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
-import { canUseFeature } from "../../../manager/features/use-feature.ts";
-import { routeInheritance } from "../../../model/features/features.ts";
-import type { StoreView } from "../../../store/store-view.ts";
+import { accessOptions, protectionOptions } from "../../../../api/syntax/routes/protections.ts";
+import { parseRoute, routeName, routeText } from "../../../../api/syntax/routes/route-text.ts";
+import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import { canUseFeature } from "../../../../manager/features/use-feature.ts";
+import { routeInheritance } from "../../../../model/features/features.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
 import { type FormerRoute, ownerOfSpec, type RouteOwner } from "./route-owners.ts";
 import { enclosingNames, type Site, siteFinder, sitesInEffect } from "./sites-in-effect.ts";
 

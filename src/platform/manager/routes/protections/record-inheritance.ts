@@ -1,20 +1,20 @@
 import { isDeepStrictEqual } from "node:util";
-import { routeName } from "../../../api/syntax/routes/route-text.ts";
-import type { RouteInheritance } from "../../../gen/skep/RouteInheritance.ts";
-import type { Service } from "../../../gen/skep/Service.ts";
-import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
-import type { AdmissionRecord } from "../../../manager/control/admission.ts";
+import { routeName } from "../../../../api/syntax/routes/route-text.ts";
+import type { RouteInheritance } from "../../../../gen/skep/RouteInheritance.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import type { AdmissionRecord } from "../../../../manager/control/admission.ts";
 import {
   canUseFeature,
   checkFeature,
   useFeature,
-} from "../../../manager/features/use-feature.ts";
-import { routeInheritance } from "../../../model/features/features.ts";
-import { nameOf, specName } from "../../../model/object-name.ts";
-import { releasesOf, stackOfSpec } from "../../../model/releases.ts";
-import { isRouted, routesOf } from "../../../model/routes/service-routes.ts";
-import { currentRevisionOf } from "../../../model/specs/revisions.ts";
-import type { StoreView, Transaction } from "../../../store/store-view.ts";
+} from "../../../../manager/features/use-feature.ts";
+import { routeInheritance } from "../../../../model/features/features.ts";
+import { nameOf, specName } from "../../../../model/object-name.ts";
+import { releasesOf, stackOfSpec } from "../../../../model/releases.ts";
+import { isRouted, routesOf } from "../../../../model/routes/service-routes.ts";
+import { currentRevisionOf } from "../../../../model/specs/revisions.ts";
+import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { inheritanceWarnings } from "./inheritance-warnings.ts";
 import { planOwners, type WriteKind } from "./plan-owners.ts";
 import { inherits, type RouteOwner, routedServices, routeOwner } from "./route-owners.ts";

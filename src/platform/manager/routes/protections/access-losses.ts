@@ -1,12 +1,12 @@
-import { findingName } from "../../../api/syntax/findings.ts";
+import { findingName } from "../../../../api/syntax/findings.ts";
 import {
   type AccessOption,
   accessOptions,
   hasProtection,
   turnsOff,
-} from "../../../api/syntax/routes/protections.ts";
-import { routeName } from "../../../api/syntax/routes/route-text.ts";
-import { groupBy, lastOfEach } from "../../../base/lists.ts";
+} from "../../../../api/syntax/routes/protections.ts";
+import { routeName } from "../../../../api/syntax/routes/route-text.ts";
+import { groupBy, lastOfEach } from "../../../../base/lists.ts";
 import { type Address, type Site, type Sites, siteFinder, wildcardOf } from "./sites-in-effect.ts";
 
 /** An address that loses its login, its whole allow list or its whole deny list. */
