@@ -3,9 +3,15 @@ import { isDeepStrictEqual } from "node:util";
 import type { Values } from "../../../support/changes/project.ts";
 import { evaluate, type Inputs, select, without } from "./inputs.ts";
 import type { Observation } from "./observe.ts";
-import { buildVariables, envFileValues, overrideFile, type Project } from "./project.ts";
+import {
+  buildVariables,
+  envFileValues,
+  overrideFile,
+  type Project,
+  productionEnvFile,
+} from "./project.ts";
 import type { Deploy } from "./scenario.ts";
-import { checkNotWarned, checkWarned, differingSources } from "./slips.ts";
+import { checkNotWarned, checkRefused, checkWarned, differingSources } from "./slips.ts";
 
 /** What a command has done. */
 export interface Outcome {
@@ -234,6 +240,7 @@ export class Oracle {
         if (!differingSources(last, given).has(source)) continue;
         // Adding a file is no slip.
         if (source === overrideFile && given.hasOverride) continue;
+        if (source === productionEnvFile && given.hasEnvFile) continue;
         // A return to the stored value is what `env set` has asked for.
         if (source in this.stored && !(source in given.shell)) continue;
         // Giving a variable its first value, as in `TAG=2 skep deploy`, is an ordinary deploy.
@@ -243,7 +250,9 @@ export class Oracle {
         const changed = Object.keys({ ...old, ...actual }).filter(
           (key) => actual && wanted[key] !== intended[key] && old[key] !== actual[key],
         );
-        if (changed.length > 0 || (!actual && source === overrideFile))
+        if (changed.length === 0 && (actual || source !== overrideFile)) continue;
+        if (source === overrideFile || source === productionEnvFile) checkRefused(warnings, source);
+        else
           checkWarned(
             warnings,
             source,

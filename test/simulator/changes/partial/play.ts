@@ -219,7 +219,8 @@ export class PartialPlay {
         `a command is refused for a file that it has: ${path}`,
       );
     this.events.push("accepted file");
-    return await this.#skep(event, line.replace(" --file", ` ${flags} --file`), options);
+    const answered = await this.#skep(event, line.replace(" --file", ` ${flags} --file`), options);
+    return { ...answered, warnings: [outcome.output, ...answered.warnings] };
   }
 
   async #skep(

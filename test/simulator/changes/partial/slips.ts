@@ -32,6 +32,11 @@ export function checkWarned(
   );
 }
 
+/** A refusal must have come first, which asks for the file's answer. */
+export function checkRefused(warnings: readonly string[], file: string): void {
+  assert.ok(warnings.join().includes(`--accept file:${file}`), `a slip is not refused: ${file}`);
+}
+
 export function checkNotWarned(warnings: readonly string[], excused: readonly string[]): void {
   const names = [overrideFile, ".env", ...variables].filter((name) => !excused.includes(name));
   for (const text of warnings)
