@@ -196,7 +196,7 @@ describe("the inputs of each service", function () {
     await app.skep(`${both} --env-file prod.env`, 0, shell);
     assert.match(
       await app.skep(both, 1, shell),
-      /takes DB from the private \.env.*`--env-file prod\.env`/s,
+      /does not read prod\.env.*`--env-file prod\.env`/s,
     );
     assert.match(await app.skep(`${both} --env-file prod.env`, 1), /has no value for RELEASE/);
     assert.match(
@@ -206,7 +206,7 @@ describe("the inputs of each service", function () {
     assert.doesNotMatch(await app.skep("service run web true"), /WARNING/);
     assert.match(
       await app.skep("service run --build web env", 125),
-      /takes DB from the private \.env/,
+      /does not read prod\.env/,
     );
     const run = both.replace("deploy", "service run --build");
     assert.match(

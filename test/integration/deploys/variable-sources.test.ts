@@ -61,11 +61,11 @@ describe("the sources of variables", function () {
     const laptop = await clone("laptop", compose("hotfix"), "DB=dev\nDEBUG=1\nSKIP_LOGIN=1\n");
     assert.match(
       await laptop.skep("deploy", 1, { CI: "" }),
-      /adds DEBUG, SKIP_LOGIN from the private \.env/,
+      /changes DEBUG, SKIP_LOGIN with this checkout's private \.env/,
     );
     assert.deepEqual(await environmentOf(owner), ["DB=live"]);
 
-    await laptop.skep("deploy --on-undo warn", 0, { CI: "" });
+    await laptop.skep("deploy --accept values:.env", 0, { CI: "" });
     assert.match(
       await (await clone("run2", compose("hotfix"))).skep("deploy", 0, inCi),
       /No changes/,
@@ -167,7 +167,7 @@ describe("the sources of variables", function () {
       images: [{}],
       build: await releasedBuild("0.7.0"),
     });
-    // 0.7.0 has no refuse-all. What only that would refuse is a warning here.
+    // 0.7.0 has no refuse-all.
     const composeText = compose("older", "schema 1").replace("refuse-all", "refuse");
     const owner = await clone("older", composeText, "DB=live\nSIGNUPS=on\n");
     await owner.skep("env import .env");

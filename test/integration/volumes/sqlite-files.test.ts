@@ -80,7 +80,8 @@ describe(`databases of SQLite in mounted files, seed ${seed}`, function () {
     },
     async "a failed deploy"() {
       shop.write({ "bad.yaml": fileWith("/no/such/program") });
-      await shop.skep(`${deploy} -f bad.yaml`, 1);
+      const output = await shop.skep(`${deploy} -f bad.yaml --accept file:compose.yaml`, 1);
+      assert.match(output, /Deploying release/);
     },
     async "stack rm"() {
       await shop.skep("stack rm --no-detach shop");
@@ -155,7 +156,7 @@ describe(`databases of SQLite in mounted files, seed ${seed}`, function () {
     const [, wayBack = ""] =
       /"skep (volume cp .*)"/.exec(await shop.skep("volume ls --cluster")) ?? [];
     await shop.skep(wayBack);
-    await shop.skep(deploy);
+    await shop.skep(`${deploy} --accept file:more.yaml`);
     await commitAndCheck();
   });
 

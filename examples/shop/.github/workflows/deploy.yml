@@ -28,6 +28,8 @@ jobs:
       url: https://shop.example.com
     steps:
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 50 # lets Skep refuse a late job's older commit
       - run: sh ci-setup
         env:
           SKEP_SSH_KEY: ${{ secrets.SKEP_PRODUCTION_KEY }}
