@@ -204,10 +204,7 @@ describe("the inputs of each service", function () {
       /`-f compose\.yaml -f prod\.yaml`/,
     );
     assert.doesNotMatch(await app.skep("service run web true"), /WARNING/);
-    assert.match(
-      await app.skep("service run --build web env", 125),
-      /does not read prod\.env/,
-    );
+    assert.match(await app.skep("service run --build web env", 125), /does not read prod\.env/);
     const run = both.replace("deploy", "service run --build");
     assert.match(
       await app.skep(`${run} --env-file prod.env web env`, 0, shell),

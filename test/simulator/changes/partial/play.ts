@@ -208,7 +208,8 @@ export class PartialPlay {
 
   // Runs a command that reads the project. If it is refused for a file that it leaves out, runs it with the answer.
   async #answering(event: string, line: string, options: CommandOptions): Promise<Outcome> {
-    const refusal = /add `((?:--accept file:[^ `]+ ?)+)`/;
+    // Without its `--env-file`, a deploy may also bring the development `.env`.
+    const refusal = /add `((?:--accept values:\.env )?(?:--accept file:[^ `]+ ?)+)`/;
     const outcome = await this.#skep(event, line, { ...options, refusal });
     if (!outcome.isRefused) return outcome;
     const flags = refusal.exec(outcome.output)?.[1] ?? "";
