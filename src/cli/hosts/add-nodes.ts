@@ -1,6 +1,7 @@
 import { encryptedIn } from "../../api/syntax/network-settings.ts";
 import { must } from "../../base/assert.ts";
 import { formatHostPort } from "../../base/ip.ts";
+import { skepVersion } from "../../base/version.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
 import { invalid } from "../../project/values/values.ts";
 import type { Session } from "../session.ts";
@@ -98,7 +99,9 @@ export async function addNodes(
         prepareHost(session, installer, host, target, packages),
       );
       const initHosts = swarmClient === undefined ? newHosts.slice(0, 1) : [];
-      await forEachHost(session, initHosts, (host) => initSwarm(session, host, flags.encrypted));
+      // The package of another version may have another default.
+      const isEncrypted = flags.encrypted ?? (target.version === skepVersion ? undefined : true);
+      await forEachHost(session, initHosts, (host) => initSwarm(session, host, isEncrypted));
       const contextName = flags.name ?? known.unreachable?.context;
       const context = known.client
         ? known.client.endpoint.context

@@ -44,7 +44,15 @@ describe("the Debian package", function () {
     assert.ok((await stat(file)).size < 45 * megabyte);
     const { stdout } = await runCommand("dpkg-deb", ["-f", file]);
     assert.match(stdout, new RegExp(`^Version: ${skepVersion.replaceAll(".", "\\.")}$`, "m"));
-    for (const name of ["runc", "conmon", "nftables", "iproute2", "util-linux", "conntrack"]) {
+    for (const name of [
+      "runc",
+      "conmon",
+      "nftables",
+      "iproute2",
+      "util-linux",
+      "conntrack",
+      "wireguard-tools",
+    ]) {
       assert.match(stdout, new RegExp(`^Depends:.*\\b${name}\\b`, "m"));
     }
     assert.match(stdout, /^Recommends:.*\brestic\b.*\brsync\b/m);
