@@ -28,6 +28,14 @@ describe("networks on hosts of a cloud, with a worker behind NAT", function () {
   before(async () => {
     const prepare = async (daemon: TestDaemon): Promise<void> => {
       for (const subnet of ["10.0.0.0/16", "10.255.3.0/24"]) await addRoute(daemon, subnet);
+      // The worker's WireGuard packets leave from another port, and only their answers come in.
+      const { host } = daemon;
+      if (!host.name.endsWith("h2")) return;
+      const router = `table ip router {
+        chain out { type nat hook postrouting priority 90; udp sport 51820 snat to ${host.ip}:40000; }
+        chain in { type filter hook prerouting priority -300; udp dport 51820 drop; }
+      }`;
+      await host.exec(["nft", "-f", "-"], router);
     };
     cluster = await TestCluster.create({
       managers: 1,
@@ -35,13 +43,6 @@ describe("networks on hosts of a cloud, with a worker behind NAT", function () {
       images: [webImage("1")],
       prepare,
     });
-    // WireGuard's packets leave from another port, and only their answers come in.
-    const { host } = must(cluster.workers[0], "the worker");
-    const router = `table ip router {
-      chain out { type nat hook postrouting priority 90; udp sport 51820 snat to ${host.ip}:40000; }
-      chain in { type filter hook prerouting priority -300; udp dport 51820 drop; }
-    }`;
-    await host.exec(["nft", "-f", "-"], router);
     await createOverlay(cluster, "secure", { encrypted: "" });
     await createGlobalWeb(cluster, "web", ["secure"]);
   });
