@@ -32,7 +32,12 @@ const buildsMax = 8;
 const keepThreadEveryMs = 1000;
 
 export interface NodeBuilderDeps {
-  readonly config: Readonly<Record<"dataRoot" | "execRoot", string> & { buildCacheBytes: number }>;
+  readonly config: Readonly<
+    Record<"dataRoot" | "execRoot", string> & {
+      buildCacheBytes: number;
+      allowsBuildMetadata?: boolean;
+    }
+  >;
   readonly host: {
     images: ImageStore;
     localNetworks: ContainerNetworks;
@@ -117,7 +122,12 @@ export class NodeBuilder implements Builder {
     const { config, host, swarm, random } = this.#deps;
     const workspace = new Workspace(id, config, host.runtime);
     const { images, localNetworks } = host;
-    const networks = new BuildNetworks(request, localNetworks, () => newContainerId(random));
+    const networks = new BuildNetworks(
+      request,
+      localNetworks,
+      () => newContainerId(random),
+      config.allowsBuildMetadata,
+    );
     const [ended, failed] = [new AbortController(), new AbortController()];
     const signal = anySignal(caller.signal, failed.signal, ended.signal);
     let closed: Promise<void> | undefined;

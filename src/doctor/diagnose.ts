@@ -3,6 +3,7 @@ import type { Shortage } from "../gen/skep/Shortage.ts";
 import { workerImagePort } from "../model/defaults.ts";
 import type { NeighbourTable } from "../network/kernel/neighbour-limits.ts";
 import type { HostProblemData, HostReportData } from "../rest/backend/host-report.ts";
+import { metadataNotes } from "./cloud-metadata.ts";
 import { type Ipv6OnlyHost, ipv6OnlyNote, ipv6OnlyProblems } from "./ipv6-only.ts";
 import { neighbourProblems } from "./neighbour-problems.ts";
 import { hostPrograms } from "./programs.ts";
@@ -34,6 +35,8 @@ export interface HostState {
   readonly firewallProblems: readonly Problem[];
   /** Why this node cannot use its encrypted networks. */
   readonly tunnelProblem?: Problem | undefined;
+  /** The services that reach the cloud's metadata service without a label. Only a manager knows them. */
+  readonly metadataServices?: readonly string[];
   /** Why this node's proxy cannot serve its routes. */
   readonly proxyProblems?: readonly Problem[] | undefined;
   /** Problems caused by a change of the host's address. */
@@ -182,6 +185,7 @@ export function diagnose(host: HostState): HostReportData {
         .flatMap(programProblem)
         .map((note) => ({ check: "programs", ...note })),
       ...(host.ipv6Only ? [{ check: "addresses", ...ipv6OnlyNote }] : []),
+      ...metadataNotes(host.metadataServices).map((note) => ({ check: "firewall", ...note })),
     ],
   };
 }

@@ -38,6 +38,7 @@ export interface ExamineHostDeps {
   readonly proxyProblems: readonly HostProblem[] | undefined;
   readonly addressProblems: readonly HostProblem[];
   readonly wireguardPort: number;
+  readonly metadataServices: readonly string[];
   readonly clock: Clock;
   readonly random: Random;
 }

@@ -4,6 +4,7 @@ import { CoalescedRun } from "../base/async/coalesced-run.ts";
 import { KeyedMutex } from "../base/async/keyed-mutex.ts";
 import { parseSubnet } from "../base/ip.ts";
 import type { OutboundOptions } from "../network/ipv6-only/outbound-ipv6.ts";
+import { type MetadataOptions, planMetadataOutput } from "../network/isolation/metadata-rules.ts";
 import { type RouterOptions, SourceGuard } from "../network/isolation/source-guard.ts";
 import { ipBatch, setSysctls, tryIn } from "../network/kernel/commands.ts";
 import { addGatewayAddress } from "../network/kernel/ipv6-links.ts";
@@ -15,7 +16,7 @@ import {
 } from "../network/kernel/namespace-file.ts";
 import { narrowOutwardMtu } from "../network/kernel/outward-mtu.ts";
 import { RuleTable } from "../network/kernel/rule-table.ts";
-import type { HostNames } from "../network/names.ts";
+import { type HostNames, metadataTable } from "../network/names.ts";
 import { HairpinPorts } from "../network/ports/hairpin-ports.ts";
 import type { Ipv6Options } from "../network/ports/ipv6-options.ts";
 import { PortRelays } from "../network/ports/port-relays.ts";
@@ -41,7 +42,7 @@ import { planOwnParent } from "./parent-links.ts";
 import { planBridge, planEndpoint, planReconfiguration } from "./plan-local-links.ts";
 
 /** Inputs for a sandbox's anti-spoofing rules, besides its endpoints. */
-export interface LocalSourceOptions extends RouterOptions, OutboundOptions {
+export interface LocalSourceOptions extends RouterOptions, OutboundOptions, MetadataOptions {
   /** A task's address on the swarm's egress bridge. */
   readonly egressAddressOf?: (containerId: string) => string | undefined;
 }
@@ -97,6 +98,7 @@ export class LocalKernel {
       namespace: undefined,
       table: names.localSourcesTable,
       ports: bridgePorts,
+      metadataAddresses: options.metadataAddresses,
       log,
     });
   }
@@ -165,6 +167,10 @@ export class LocalKernel {
       await createSandboxNamespace(this.#pathOf(sandbox), this.#options.userNamespace);
     }
     await Promise.all([this.sources.sync(), this.#link(sandbox, sandbox.endpoints)]);
+    if (sandbox.blocksMetadata && sandbox.endpoints.some(({ port }) => port === "")) {
+      const chains = planMetadataOutput(this.#options.metadataAddresses ?? []);
+      await new RuleTable(this.#pathOf(sandbox), metadataTable, "inet").apply(chains);
+    }
     if (hasRules(sandbox)) await this.#rules.request();
   }
 

@@ -8,7 +8,7 @@ import type { LocalSandbox } from "./local-state.ts";
  * addresses. For a task, that includes a non-empty `egressAddress`.
  */
 export function localPorts(
-  { endpoints }: Pick<LocalSandbox, "endpoints">,
+  { endpoints, blocksMetadata = false }: Pick<LocalSandbox, "endpoints" | "blocksMetadata">,
   egressAddress: string,
   isRouter: boolean,
   isIpv6Only = false,
@@ -25,5 +25,6 @@ export function localPorts(
     mac,
     addresses: [...assigned, ...(options?.linkLocalIps ?? []), linkLocalOf(mac)],
     isRouter,
+    blocksMetadata,
   }));
 }

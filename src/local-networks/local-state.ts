@@ -95,6 +95,8 @@ export interface LocalSandbox {
   readonly ports: readonly BoundPort[];
   /** The containers named in `--link` on the default network. They are reachable even if the network is isolated. */
   readonly linkedIds?: readonly string[];
+  /** Whether it must not reach the cloud's metadata service. */
+  readonly blocksMetadata?: boolean;
 }
 
 /** Name of the network for containers that name none. */

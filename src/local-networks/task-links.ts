@@ -33,7 +33,8 @@ export class TaskLinks {
 
   /** Adds the links to the task's namespace. Throws the errors of `NetworkRegistry.create` and `SandboxRegistry.open`. */
   async connect(
-    task: Required<Pick<LocalSandbox, "containerId" | "name" | "hostname" | "taskNamespace">>,
+    task: Required<Pick<LocalSandbox, "containerId" | "name" | "hostname" | "taskNamespace">> &
+      Pick<LocalSandbox, "blocksMetadata">,
     links: readonly TaskLink[],
   ): Promise<void> {
     if (links.length === 0) return;

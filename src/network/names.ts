@@ -12,6 +12,8 @@ export const networkVxlan = "vxlan0";
 export const ingressUplink = "uplink0";
 /** The nftables table in the namespaces of sandboxes and of overlay networks. */
 export const sandboxTable = "skep";
+/** The nftables table in a sandbox that keeps its macvlan and ipvlan links from the cloud's metadata service. */
+export const metadataTable = "skep_metadata";
 /** The nftables table in an overlay network's namespace that delivers the frames for the node's MAC address. */
 export const deliveryTable = "skep_delivery";
 

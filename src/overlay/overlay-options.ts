@@ -1,4 +1,5 @@
 import type { OutboundOptions } from "../network/ipv6-only/outbound-ipv6.ts";
+import type { MetadataOptions } from "../network/isolation/metadata-rules.ts";
 import type { RouterOptions } from "../network/isolation/source-guard.ts";
 import type { Ipv6Options } from "../network/ports/ipv6-options.ts";
 import type { PortProtocol } from "../network/ports/port-protocol.ts";
@@ -8,6 +9,7 @@ export interface OverlayOptions
   extends Ipv6Options,
     FastPathOptions,
     RouterOptions,
+    MetadataOptions,
     OutboundOptions {
   /** Folder for state that is lost at a reboot: namespaces and the records of sandboxes. */
   readonly execRoot: string;

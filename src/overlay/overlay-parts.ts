@@ -73,6 +73,7 @@ export function createParts(options: OverlayOptions, hooks: OverlayHooks): Overl
     namespace: undefined,
     table: names.egressSourcesTable,
     ports: () => egressPorts(names, taskSenders(), options.outbound?.isIpv6Only),
+    metadataAddresses: options.metadataAddresses,
     log,
   });
   const namespace = join(execRoot, "tunnel");

@@ -109,6 +109,7 @@ function withAssignment(
   // `kept` holds the task's managed volumes.
   if (task.kept) placed.kept = task.kept;
   if (task.earlierRestarts) placed.earlierRestarts = task.earlierRestarts;
+  if (task.blocksMetadata) placed.blocksMetadata = true;
   if (task.origin) placed.origin = task.origin;
   if (task.startPeriodMs) placed.startPeriodMs = task.startPeriodMs;
   return task.appliedVolumes ? { ...placed, appliedVolumes: task.appliedVolumes } : placed;

@@ -83,6 +83,7 @@ export function writeTask(writer: FieldWriter, task: Task, spec: Uint8Array | un
   if (task.origin) writer.bytes(220, originCodec.encode(task.origin));
   if (task.outages) writer.bytes(221, outagesCodec.encode(task.outages));
   writer.number(222, task.hasDiverged ? 1 : 0);
+  writer.number(250, task.blocksMetadata ? 1 : 0);
 }
 
 function writeMeta(writer: FieldWriter, field: number, meta: Meta): void {
@@ -147,6 +148,7 @@ export function readTask(
   let desiredState: TaskState = "NEW";
   let moving = false;
   let hasDiverged = false;
+  let blocksMetadata = false;
   let meta: Meta | null = null;
   let spec: TaskSpec | null = null;
   let specVersion: Version | null = null;
@@ -200,6 +202,7 @@ export function readTask(
     else if (field === 220) origin = originCodec.decode(reader.content());
     else if (field === 221) outages = outagesCodec.decode(reader.content());
     else if (field === 222) hasDiverged = reader.value !== 0;
+    else if (field === 250) blocksMetadata = reader.value !== 0;
   }
   // This must be one object literal. An object that grows field by field takes twice the memory, and four times when it
   // is frozen.
@@ -235,6 +238,7 @@ export function readTask(
   if (origin) whole = { ...whole, origin, _origin: "origin" };
   if (outages) whole = { ...whole, outages, _outages: "outages" };
   if (hasDiverged) whole = { ...whole, hasDiverged, _hasDiverged: "hasDiverged" };
+  if (blocksMetadata) whole = { ...whole, blocksMetadata, _blocksMetadata: "blocksMetadata" };
   return whole;
 }
 

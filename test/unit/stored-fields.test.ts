@@ -16,6 +16,10 @@ type Rule = { readonly feature: Feature } | { readonly ifLost: string };
 /** The fields and enum values that the previous release lacks. The rule of a field covers the new messages below it. */
 const rules: Record<string, Rule> = {
   "Service.inheritance": { feature: routeInheritance },
+  "Service.blocksMetadataByDefault": {
+    ifLost: "the service reaches the metadata service, as in that release, and the doctor names it",
+  },
+  "Task.blocksMetadata": { ifLost: "the task reaches the metadata service, as in that release" },
 };
 
 describe("the stored fields", () => {

@@ -162,6 +162,17 @@ export const flags: readonly Flag[] = [
     help: "give tasks of services the devices and GPUs of this node",
   },
   {
+    name: "allow-build-cloud-metadata",
+    kind: "bool",
+    help: "let builds on this node reach the cloud's metadata service",
+  },
+  {
+    name: "cloud-metadata-address",
+    kind: "list",
+    help: "address of the cloud's metadata service, which tasks and builds cannot reach (default: those of the common clouds)",
+    key: "cloud-metadata-addresses",
+  },
+  {
     name: "cdi-spec-dir",
     kind: "list",
     help: "folder of CDI files, which describe GPUs and other devices (default /etc/cdi and /var/run/cdi)",

@@ -29,6 +29,7 @@ export class BuildNetworks {
   readonly #networks: Networks;
   readonly #newId: () => string;
   readonly #extraHosts: readonly string[];
+  readonly #blocksMetadata: boolean;
   /** Undefined for the host's network. */
   readonly #networkIds: readonly string[] | undefined;
   readonly #sandboxes = new Map<string, Promise<BuildNetwork>>();
@@ -39,7 +40,9 @@ export class BuildNetworks {
     { networkMode, extraHosts }: Pick<BuildRequest, "networkMode" | "extraHosts">,
     networks: Networks,
     newId: () => string,
+    allowsMetadata = false,
   ) {
+    this.#blocksMetadata = !allowsMetadata;
     this.#networks = networks;
     this.#newId = newId;
     this.#extraHosts = withHostGateway(extraHosts, networks.hostGatewayIps);
@@ -91,6 +94,7 @@ export class BuildNetworks {
       dns: [],
       dnsSearch: [],
       dnsOptions: [],
+      blocksMetadata: this.#blocksMetadata,
     });
     const sandbox = opened.then((result) => ({
       ...result,

@@ -11,6 +11,7 @@ import { apparmorProblems, pressureProblem, warningText } from "../../doctor/dia
 import { examineHost } from "../../doctor/examine-host.ts";
 import type { LogMessage } from "../../gen/skep/LogMessage.ts";
 import { subnetsOf } from "../../local-networks/local-state.ts";
+import { servicesWithImplicitAccess } from "../../model/networks/cloud-metadata.ts";
 import { toTimestamp } from "../../model/time.ts";
 import type { ClusterApi } from "../../rest/backend/cluster-api.ts";
 import type { NetworkBackend } from "../../rest/backend/networks.ts";
@@ -133,6 +134,9 @@ function createLocalNode(deps: BackendDeps): Omit<LocalNode, "runDiskCommand"> {
         proxyProblems: worker()?.platform?.edge.proxy.problems,
         addressProblems: addressProblemsOf(swarm.member()),
         wireguardPort: config.wireguardPort,
+        metadataServices: servicesWithImplicitAccess(
+          swarm.member()?.manager()?.store.view().all("service") ?? [],
+        ),
         dataRoot: config.dataRoot,
         execRoot: config.execRoot,
         unappliedOptions: config.unapplied.flatMap(({ text, affectsSecurity }) =>

@@ -5,6 +5,7 @@ import { errorMessage } from "../../base/errors.ts";
 import { canonicalIp } from "../../base/ip.ts";
 import type { BridgeDefaults } from "../../local-networks/bridge-defaults.ts";
 import { parseSeccompProfile } from "../../model/containers/seccomp-profile.ts";
+import { defaultMetadataAddresses } from "../../network/isolation/metadata-rules.ts";
 import type { UlimitSpec } from "../../runtime/container-spec.ts";
 import type { ContainerDefaults } from "../../runtime/oci/container-defaults.ts";
 import { badOption } from "./option-checks.ts";
@@ -17,6 +18,9 @@ export interface ContainerOptions {
   readonly bridgeDefaults: BridgeDefaults;
   /** The addresses that "host-gateway" resolves to. If empty, the address of the container's bridge is used. */
   readonly hostGatewayIps: readonly string[];
+  /** The addresses of the cloud's metadata service. */
+  readonly metadataAddresses: readonly string[];
+  readonly allowsBuildMetadata: boolean;
 }
 
 const ulimitNames =
@@ -61,9 +65,11 @@ export function readContainerOptions(values: ReadonlyMap<string, RawValue>): {
       mtu: read("mtu", parseMtu),
       isolates: values.has("icc") && !isEnabled(values, "icc"),
     },
-    hostGatewayIps: listOption(values, "host-gateway-ip")
-      .filter((text) => text !== "")
-      .map(parseGatewayIp),
+    hostGatewayIps: addressesOf(values, "host-gateway-ip"),
+    metadataAddresses: values.has("cloud-metadata-address")
+      ? addressesOf(values, "cloud-metadata-address")
+      : defaultMetadataAddresses,
+    allowsBuildMetadata: isEnabled(values, "allow-build-cloud-metadata"),
   };
   return { options, unapplied };
 }
@@ -109,8 +115,12 @@ function parseMtu(text: string): number | undefined {
   throw badOption("mtu", text, "a whole number from 68 to 65535");
 }
 
-function parseGatewayIp(text: string): string {
-  const address = canonicalIp(text);
-  if (address === undefined) throw badOption("host-gateway-ip", text, "an IP address");
-  return address;
+function addressesOf(values: ReadonlyMap<string, RawValue>, name: string): string[] {
+  return listOption(values, name)
+    .filter((text) => text !== "")
+    .map((text) => {
+      const address = canonicalIp(text);
+      if (address === undefined) throw badOption(name, text, "an IP address");
+      return address;
+    });
 }

@@ -27,7 +27,7 @@ export async function openSandbox(
   deps: OpenSandboxDeps,
 ): Promise<void> {
   const { local, swarm, findLocal } = deps;
-  const { id, name, hostname, ports } = container;
+  const { id, name, hostname, ports, blocksMetadata } = container;
   const localEndpoints = container.endpoints.filter(
     ({ network }) => findLocal(network) !== undefined,
   );
@@ -72,6 +72,7 @@ export async function openSandbox(
     ].map((request) => ({ ...request, takenLinks: reservedNamesFor(request) })),
     ports,
     ...(linkedIds.length > 0 && { linkedIds }),
+    ...(blocksMetadata && { blocksMetadata }),
   });
   for (const [index, grant] of grants.entries()) {
     const interfaceName = must(swarmInterfaceNames[index], "the name of a link");

@@ -1,6 +1,7 @@
 import { defined } from "../../base/defined.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { blocksMetadata } from "../../model/networks/cloud-metadata.ts";
 import { isJob } from "../../model/service-mode.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { managedVolumesOfSlot } from "../../model/volumes/task-volumes.ts";
@@ -65,6 +66,7 @@ export function createTask(
       jobIteration: isJob(service) ? { index: jobIterationOf(service) } : null,
       ...(service.appliedVolumes && { appliedVolumes: service.appliedVolumes }),
       ...(periodMs > 0 && { startPeriodMs: periodMs }),
+      ...(blocksMetadata(service) && { blocksMetadata: true }),
       ...earlierRestarts(service, before),
       // The origin is the node on which the slot ran before a failover.
       ...defined({ origin: originAfter(service, before, context) }),

@@ -14,6 +14,7 @@ import { checkCollectLogs } from "../log-collector.ts";
 import { managedBackupLabelsOf } from "../managed/labels.ts";
 import { checkMetricsPort } from "../metrics-port.ts";
 import { checkBalancerLabels } from "../networks/balancer-labels.ts";
+import { checkMetadataLabel } from "../networks/cloud-metadata.ts";
 import { usesHostNetwork } from "../networks/host-network.ts";
 import { checkRebalance } from "../rebalance-label.ts";
 import { checkRoutes } from "../routes/service-routes.ts";
@@ -55,6 +56,7 @@ export function validateServiceSpec(spec: ServiceSpec, parentBudget?: Budget): v
   checkEndpoint(spec.endpoint);
   if (usesHostNetwork(task)) checkHostNetwork(spec);
   checkOptions(spec);
+  checkMetadataLabel(spec);
   checkMetricsPort(spec);
   checkCollectLogs(task.container.labels);
   checkBackupLabels(`of service ${spec.annotations?.name}`, managedBackupLabelsOf(spec));

@@ -2,7 +2,9 @@ import { isDeepStrictEqual } from "node:util";
 import { CoalescedRun } from "../../base/async/coalesced-run.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Namespace } from "../kernel/commands.ts";
+import type { Chain } from "../kernel/plan-table.ts";
 import { RuleTable } from "../kernel/rule-table.ts";
+import { type MetadataOptions, markedPacketRules, planMetadataMarks } from "./metadata-rules.ts";
 import { type BridgePort, planSourceRules } from "./source-rules.ts";
 
 export interface RouterOptions {
@@ -10,7 +12,7 @@ export interface RouterOptions {
   readonly isRouter?: ((namespacePath: string) => boolean) | undefined;
 }
 
-export interface SourceGuardOptions {
+export interface SourceGuardOptions extends MetadataOptions {
   /** The namespace of the bridges. */
   readonly namespace: Namespace;
   readonly table: string;
@@ -19,12 +21,14 @@ export interface SourceGuardOptions {
   readonly log: Logger;
 }
 
-/** Anti-spoofing: restricts each bridge port to its own source MAC and IP addresses. */
+/** Restricts each bridge port to its own source MAC and IP addresses, and keeps it from the cloud's metadata service. */
 export class SourceGuard {
   readonly #options: SourceGuardOptions;
   readonly #table: RuleTable;
+  /** Rejects the packets that `#table` marks. Only the bridges of the host lead to a metadata service. */
+  readonly #rejections: RuleTable | undefined;
   readonly #run = new CoalescedRun(() => this.#apply());
-  /** The ports that have rules, by their links; undefined if unknown. */
+  /** The ports whose rules are in place, by their links; undefined if unknown. */
   #guarded: ReadonlyMap<string, BridgePort> | undefined;
   #verify = false;
   #isFailing = false;
@@ -32,6 +36,8 @@ export class SourceGuard {
   constructor(options: SourceGuardOptions) {
     this.#options = options;
     this.#table = new RuleTable(options.namespace, options.table, "bridge");
+    this.#rejections =
+      options.metadataAddresses && new RuleTable(options.namespace, options.table, "inet");
   }
 
   /**
@@ -51,30 +57,41 @@ export class SourceGuard {
     const verify = this.#verify;
     this.#verify = false;
     const ports = this.#options.ports();
-    if (!verify && ports.every((port) => this.#isInPlace(port))) return;
+    if (!verify && ports.every((port) => isDeepStrictEqual(this.#guarded?.get(port.link), port)))
+      return;
     const guarded = ports.filter(({ isRouter }) => !isRouter);
+    const marks = planMetadataMarks(
+      ports.filter(({ blocksMetadata }) => blocksMetadata).map(({ link }) => link),
+      this.#options.metadataAddresses ?? [],
+    );
     this.#guarded = undefined;
     try {
-      if (verify) await this.#table.detectDrift();
-      await (guarded.length === 0
-        ? this.#table.remove()
-        : this.#table.apply(planSourceRules(guarded)));
-      this.#guarded = new Map(guarded.map((port) => [port.link, port]));
+      await syncTable(
+        this.#table,
+        [...(guarded.length === 0 ? [] : planSourceRules(guarded)), ...marks],
+        verify,
+      );
+      if (this.#rejections)
+        await syncTable(this.#rejections, marks.length === 0 ? [] : markedPacketRules, verify);
+      this.#guarded = new Map(ports.map((port) => [port.link, port]));
       this.#isFailing = false;
     } catch (err) {
       if (!this.#isFailing) {
         this.#options.log.warn(
           { err },
-          "containers can send with the addresses of their neighbours",
+          "containers can send with the addresses of their neighbours, and reach the cloud's metadata service",
         );
       }
       this.#isFailing = true;
     }
   }
+}
 
-  #isInPlace(port: BridgePort): boolean {
-    if (this.#guarded === undefined) return false;
-    // A router must have no rules.
-    return isDeepStrictEqual(this.#guarded.get(port.link), port.isRouter ? undefined : port);
-  }
+async function syncTable(
+  table: RuleTable,
+  chains: readonly Chain[],
+  verify: boolean,
+): Promise<void> {
+  if (verify) await table.detectDrift();
+  await (chains.length === 0 ? table.remove() : table.apply(chains));
 }

@@ -9,6 +9,8 @@ export interface BridgePort {
   readonly addresses: readonly string[];
   /** Whether the container may send with any source, as routers, VPNs and holders of floating addresses do. */
   readonly isRouter: boolean;
+  /** Whether the container must not reach the cloud's metadata service. */
+  readonly blocksMetadata?: boolean;
 }
 
 /** EtherTypes of IPv4, IPv6 and ARP, and of the two VLAN tags that could be used to smuggle them. */

@@ -17,8 +17,8 @@ export interface Balancer {
   readonly protocol?: "tcp" | "udp" | "sctp";
 }
 
-/** The packets that a table sees, by the names of nftables: IPv4, IPv6, or the frames of bridges. */
-export type TableFamily = "ip" | "ip6" | "bridge";
+/** The packets that a table sees, by the names of nftables: IPv4, IPv6, both, or the frames of bridges. */
+export type TableFamily = "ip" | "ip6" | "inet" | "bridge";
 
 /** The transaction that replaces the whole table, whether it exists or not. */
 export function planNewTable(

@@ -155,7 +155,7 @@ export class SandboxSet {
       this.#checkOwnPorts(hostPorts);
       const bridgeAddress = external || hostPorts.length > 0 ? this.#nextBridgeAddress() : "";
       if (bridgeAddress !== "") this.#checkSubnets(attachments, bridgeAddress);
-      const sandbox = this.#add({ containerId, attachments, hostPorts, external, bridgeAddress });
+      const sandbox = this.#add({ ...options, containerId, attachments, hostPorts, bridgeAddress });
       try {
         await this.#store.save(sandbox.record);
         await createSandboxNamespace(sandbox.path, this.#options.userNamespace);

@@ -43,7 +43,7 @@ export function egressPorts(
   isIpv6Only = false,
 ): BridgePort[] {
   return senders.flatMap((sender) => {
-    const { bridgeAddress, isRouter } = sender;
+    const { bridgeAddress, isRouter, blocksMetadata = false } = sender;
     if (bridgeAddress === "") return [];
     const mac = macOf(bridgeAddress);
     const ipv6 = [
@@ -51,7 +51,7 @@ export function egressPorts(
       isIpv6Only && sender.external ? outboundAddress(bridgeAddress) : [],
     ].flat();
     const addresses = [bridgeAddress, ...ipv6, ...(ipv6.length > 0 ? [linkLocalOf(mac)] : [])];
-    return { link: egressPort(names, bridgeAddress), mac, addresses, isRouter };
+    return { link: egressPort(names, bridgeAddress), mac, addresses, isRouter, blocksMetadata };
   });
 }
 

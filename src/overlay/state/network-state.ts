@@ -131,6 +131,8 @@ export interface SandboxOptions {
   readonly hostPorts: readonly HostPort[];
   /** Whether the sandbox can reach the outside, through the node's egress bridge. */
   readonly external: boolean;
+  /** Whether it must not reach the cloud's metadata service. */
+  readonly blocksMetadata?: boolean;
 }
 
 /** A sandbox as it is kept on disk across restarts of the daemon. */

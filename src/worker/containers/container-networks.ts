@@ -55,6 +55,8 @@ export interface SandboxRequest {
   readonly extraHosts: readonly string[];
   /** Aliases that only this container's resolver knows. */
   readonly links?: readonly ContainerLink[];
+  /** Whether it must not reach the cloud's metadata service. */
+  readonly blocksMetadata?: boolean;
 }
 
 /** The network namespace of a container, which is ready for its process. */

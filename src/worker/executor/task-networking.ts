@@ -115,12 +115,14 @@ export class TaskNetworking {
     const internalOnly =
       networks.length > 0 &&
       networks.every(({ networkId }) => this.#set.network.get(networkId)?.internal === true);
+    const metadata = task.blocksMetadata ? { blocksMetadata: true } : {};
     const { namespacePath } = await this.#deps.overlay.createSandbox(containerId, attachments, {
       hostPorts: planHostPorts(task),
       external: !internalOnly,
+      ...metadata,
     });
     await this.#deps.taskLinks.connect(
-      { containerId, name: taskName(task), hostname, taskNamespace: namespacePath },
+      { containerId, name: taskName(task), hostname, taskNamespace: namespacePath, ...metadata },
       links,
     );
     if (links.length > 0) this.#publishLinkNames();

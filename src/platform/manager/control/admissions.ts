@@ -2,6 +2,7 @@ import type { Admission } from "../../../manager/control/admission.ts";
 import { checkUnused } from "../../../manager/control/secrets-and-configs.ts";
 import { failoverMountsOf } from "../../../model/host-paths/failover-mounts.ts";
 import { dataOwnerNamed } from "../../../model/managed/records.ts";
+import { metadataDefaultOf } from "../../../model/networks/cloud-metadata.ts";
 import { nameOf } from "../../../model/object-name.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
 import { checkNotServed } from "../certificates/secret-in-use.ts";
@@ -70,6 +71,10 @@ const restorePolicies: Admission = {
   record: (tx, service, _before, nowMs) => ({ warnings: restoreWarnings(tx, service, nowMs) }),
 };
 
+const cloudMetadata: Admission = {
+  record: (_tx, { spec }, { stored, isRollback }) => metadataDefaultOf(spec, stored, isRollback),
+};
+
 const certificates: Admission = {
   checkSecret: checkUserCertificate,
   checkFileRemoval: (view, table, name, nowMs) =>
@@ -101,6 +106,7 @@ export const admissions: readonly Admission[] = [
   handovers,
   volumes,
   restorePolicies,
+  cloudMetadata,
   certificates,
   manualChanges,
   changeGuard,

@@ -28,7 +28,8 @@ const rights: Record<OptionKey, readonly string[]> = {
 table(
   "the further rights that a deployer needs for a container option",
   (label: string) => {
-    const ContainerSpec = { Image: "web", Labels: { [label]: "1" } };
+    const [key = "", value = "1"] = label.split("=");
+    const ContainerSpec = { Image: "web", Labels: { [key]: value } };
     const spec = readServiceSpec({ Name: "s_web", TaskTemplate: { ContainerSpec } });
     const names = new StackNames(new Deployer("ci", new Set(["deploy=s"]), []), []);
     return [...rightsForService(spec, names)].map(({ right }) => right);
@@ -37,6 +38,8 @@ table(
     ...Object.fromEntries(
       Object.entries(optionLabels).map(([key, label]) => [key, [label, rights[key as OptionKey]]]),
     ),
+    "opening the metadata service": ["io.skep.cloud-metadata=true", admin],
+    "closing it": ["io.skep.cloud-metadata=false", []],
     "one that nobody has listed": ["io.skep.new-option", admin],
   },
 );

@@ -91,6 +91,7 @@ describe("the deployer of a stack", () => {
       { EndpointSpec: { Ports: [{ Protocol: "udp", TargetPort: 1, PublishedPort: 7789 }] } },
       "port=7789",
     ],
+    ["the cloud's metadata", container({ Labels: { "io.skep.cloud-metadata": "true" } }), "admin"],
     ["the daemon's metrics", container({ Labels: { "io.skep.metrics-port": "9323" } }), "admin"],
     ["a Prometheus server", labelled("skep.autoscale.prometheus", "http://localhost"), "admin"],
     ["a Prometheus query", labelled("skep.autoscale", "max=2,query=up,query-target=1"), "read"],

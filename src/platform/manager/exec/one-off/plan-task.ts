@@ -45,8 +45,9 @@ export function planOneOff(
   if ((service.specVersion?.index ?? 0) !== request.specVersion) {
     throw new ClusterError("ABORTED", `service ${name} has just changed; run the command again`);
   }
-  const template = templateTask(service, request.slot, context);
   const deployed = deployedServiceOf(view, service);
+  const { blocksMetadataByDefault = false } = deployed;
+  const template = templateTask({ ...service, blocksMetadataByDefault }, request.slot, context);
   const running = view.tasksOfService(deployed.id).filter(isServing);
   const nodeId = nodeFor(view, template, running);
   const volumeNamesInUse = running
