@@ -39,13 +39,21 @@ export function checkUpgrade(hosts: () => Hosts): void {
 
 /** Leaves nothing of Skep on the second host. */
 export function checkRemoval(hosts: () => Hosts): void {
-  it("keeps data when the package is removed, and takes it when it is purged", async () => {
+  it("keeps data when the package is removed, and only the volumes' files when it is purged", async () => {
     const { debian13 } = hosts();
-    await debian13.run(`${dockerCli} volume create kept; dpkg --remove skep`);
+    await debian13.run(`${dockerCli} volume create kept; ${dockerCli} volume create empty
+      echo rows > /var/lib/skep/volumes/kept/_data/table; dpkg --remove skep`);
     assert.match(await debian13.run("ls /var/lib/skep/volumes"), /^kept$/m);
-    const purged = await debian13.run("dpkg --purge skep; ls /var/lib/skep 2>&1; true");
-    assert.match(purged, /removed \/var\/lib\/skep .* 1 volume\(s\)/);
-    assert.match(purged, /ls: cannot access '\/var\/lib\/skep'/);
+    const purged = await debian13.run("dpkg --purge skep");
+    assert.match(
+      purged,
+      /stay in \/var\/lib\/skep\/volumes:\n {2}kept\n.*run: rm -r \/var\/lib\/skep\/volumes/,
+    );
+    const left = await debian13.run(
+      "cd /var/lib/skep; ls -A; ls -A volumes; cat volumes/kept/_data/table",
+    );
+    assert.equal(left, "volumes\nkept\nrows\n");
+    await debian13.run("rm -r /var/lib/skep");
     assert.equal(await debian13.run("pgrep -l conmon; ip -br link | grep ^sk; true"), "");
   });
 }

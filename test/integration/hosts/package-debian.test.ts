@@ -159,7 +159,7 @@ describe("the Debian package", function () {
     }
   });
 
-  it("keeps containers during upgrades and removal, and removes everything when purged", async () => {
+  it("keeps containers during upgrades and removal, and only the data of volumes when purged", async () => {
     const image = join(host.stateDir, "web.tar");
     await writeFile(image, await buildTestImage(webImage("1")));
     const work = join(host.stateDir, "work");
@@ -172,14 +172,17 @@ describe("the Debian package", function () {
       ],
       { timeoutMs: 250_000 },
     );
-    const [, upgrade = "", removal = "", purge = "", left = ""] = told.split(/^== .*\n/m);
+    const [, upgrade = "", removal = "", purge = "", kept = "", left = ""] =
+      told.split(/^== .*\n/m);
     assert.match(upgrade, /^before: (\d+ \d+ ); now: \1$/m);
     assert.match(removal, /Containers go on.*\/var\/lib\/skep[\s\S]*their processes run/);
     assert.match(
       purge,
-      /ending the containers[\s\S]*removed \/var\/lib\/skep.* 1 volume[\s\S]*skep node rm/,
+      /ending the containers[\s\S]*removed from \/var\/lib\/skep.*\n.*hold data.*\n {2}data\n.*rm -r [\s\S]*skep node rm/,
     );
     assert.match(purge, /daemon\.json is yours and stays/);
+    // A new installation finds the volume.
+    assert.equal(kept, "/var/lib/skep:\nvolumes\n\n/var/lib/skep/volumes:\ndata\ndata\nrows\n");
     // The other firewall is unchanged.
     assert.match(
       left,

@@ -34,6 +34,8 @@ start
 skep load -i "$image"
 skep swarm init --advertise-addr "$address" >/dev/null
 skep service create --quiet --name web --replicas 2 --mount source=data,target=/data skep-web:1
+skep volume create empty >/dev/null
+echo rows >/var/lib/skep/volumes/data/_data/.table
 containers() { skep inspect -f '{{.State.Pid}}' $(skep ps -q) | sort -n | tr '\n' ' '; }
 before=$(containers)
 [ "$(echo $before | wc -w)" = 2 ]
@@ -57,7 +59,16 @@ sh "$scripts/postrm" remove
 kill -0 $before && echo "their processes run"
 
 echo "== purge"
-sh "$scripts/postrm" purge
+sh "$scripts/postrm" purge | tee "$work/purged"
+echo "== kept"
+ls -A /var/lib/skep /var/lib/skep/volumes
+start
+skep volume ls -q
+stop
+sh "$scripts/postrm" purge >/dev/null
+cat /var/lib/skep/volumes/data/_data/.table
+sh -c "$(sed -n 's/.*to delete them, run: //p' "$work/purged")"
+rmdir /var/lib/skep
 echo "== left"
 processes
 grep -E ' /(run|var/lib)/skep' /proc/self/mounts || true
