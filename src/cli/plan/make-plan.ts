@@ -1,6 +1,7 @@
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { requireSkepd } from "../../client/connection/require-skepd.ts";
+import { openNetworkErrors } from "../../project/plan/open-networks.ts";
 import { missingExternals, planStack, type StackPlan } from "../../project/plan/plan-stack.ts";
 import type { DeployedService } from "../../project/plan/planned-database.ts";
 import { serviceSpecs, withUpSteps } from "../../project/plan/present-services.ts";
@@ -35,8 +36,8 @@ export interface VariableChangeBaseline {
 }
 
 /**
- * Reads the state of the cluster and plans the deployment of the model. Rejects when an external object is missing, or
- * the model lacks a protective entry of its files.
+ * Reads the state of the cluster and plans the deployment of the model. Rejects when an external object is missing, a
+ * network cannot become internal, or the model lacks a protective entry of its files.
  */
 export async function makePlan(
   session: Session,
@@ -53,12 +54,14 @@ export async function makePlan(
   const baselineModels = baseline?.models ?? [];
   const running = state.services.map(({ Spec }) => Spec);
   const droppedWarnings = checkDroppedEntries(stack, model, running, baselineModels[0]);
-  // Ignore external objects that the baseline lacks too, since they may have been replaced manually.
-  const alreadyMissing = baselineModels.flatMap((stackModel) =>
-    missingExternals(stackModel, state),
-  );
-  const missing = missingExternals(model, state).filter((text) => !alreadyMissing.includes(text));
-  if (missing.length > 0) throw new Error(missing.join("\n"));
+  const errorsOf = (stackModel: StackModel) => [
+    ...missingExternals(stackModel, state),
+    ...openNetworkErrors(stack, stackModel, state.networks),
+  ];
+  // Ignore the errors that the baseline has too. An external object, for example, may have been replaced manually.
+  const knownErrors = baselineModels.flatMap(errorsOf);
+  const errors = errorsOf(model).filter((text) => !knownErrors.includes(text));
+  if (errors.length > 0) throw new Error(errors.join("\n"));
   const renderSpecs = async (stackModel: StackModel) => {
     const specs = serviceSpecs(stack, stackModel, state);
     return { specs, withheld: await withholdPrivileges(session.client, specs) };

@@ -1,6 +1,7 @@
 import type { NetworkJson } from "../../../src/api/wire/network.ts";
 import type { ServiceSpecJson } from "../../../src/api/wire/service.ts";
 import { checkOrphans } from "../../../src/project/plan/handovers.ts";
+import { openNetworkErrors } from "../../../src/project/plan/open-networks.ts";
 import {
   hasChanges,
   missingExternals,
@@ -54,7 +55,7 @@ table(
     ],
     "may be a bridge on purpose": [["driver: bridge", { Driver: "bridge" }], stays],
     "keeps its driver": [["driver: bridge"], differs("driver")],
-    "does not become internal": [["internal: true"], differs("internal")],
+    "stays internal": [["", { Internal: true }], differs("internal")],
     "does not become attachable": [["attachable: true"], differs("attachable")],
     "gets no IPv6": [["enable_ipv6: true"], differs("enable_ipv6")],
     "keeps its subnet": [["ipam: {config: [{subnet: 10.0.2.0/24}]}"], differs("ipam")],
@@ -73,6 +74,28 @@ table(
       [encrypted, { Labels: {}, Options: { encrypted: "swarm" } }],
       stays,
     ],
+  },
+);
+
+table(
+  "internal: true",
+  ([keys, networks]: [string, Parts<NetworkJson>[]]) =>
+    openNetworkErrors(
+      "s",
+      modelWith(`networks: {default: {internal: true, ${keys}}}`),
+      partOf(networks),
+    ),
+  {
+    "is refused for a network with outside access": [
+      ["", [network]],
+      having([/"name: s_default_internal" in the file;/]),
+    ],
+    "also needs another subnet": [
+      ["ipam: {config: [{subnet: 10.0.1.0/24}]}", [network]],
+      having([/and another subnet/]),
+    ],
+    "works under a new name": [["name: s_default_internal", [network]], []],
+    "works for an internal network": [["", [{ ...network, Internal: true }]], []],
   },
 );
 
