@@ -33,12 +33,13 @@ export class Overlay {
   readonly folder: string;
   /** The addresses at which tasks reach their host; empty to use the egress bridge's address. */
   readonly hostGatewayIps: readonly string[];
+  /** The address of published ports that name none; undefined for all addresses. */
+  readonly defaultHostIp: string | undefined;
   readonly #parts: OverlayParts;
   readonly #reconciler: Reconciler;
   readonly #timer: RepairTimer;
   /** Polls whether host processes have freed or taken back a published port. */
   readonly #holderTimer: RepairTimer;
-  readonly #defaultHostIp: string | undefined;
   /** Settles once all `apply` calls so far have finished. */
   #applied: Promise<unknown> = Promise.resolve();
   #applying = 0;
@@ -54,7 +55,7 @@ export class Overlay {
       isPublished: (protocol, port) => this.isPublished(protocol, port),
     });
     this.hostGatewayIps = options.hostGatewayIps ?? [];
-    this.#defaultHostIp = options.defaultHostIp;
+    this.defaultHostIp = options.defaultHostIp;
     this.#reconciler = new Reconciler(options, this.#parts);
     this.#timer = new RepairTimer(options.clock, () =>
       this.repair().catch((err: unknown) =>
@@ -230,7 +231,7 @@ export class Overlay {
     const sandbox = this.#parts.sandboxes
       .all()
       .find(({ record }) => record.containerId === containerId);
-    const defaults = defined({ hostIp: this.#defaultHostIp });
+    const defaults = defined({ hostIp: this.defaultHostIp });
     return sandbox?.record.hostPorts.map((port) => ({ ...defaults, ...port })) ?? [];
   }
 
@@ -239,7 +240,7 @@ export class Overlay {
     return planPublishedPorts(
       this.#reconciler.desired,
       this.#parts.sandboxes.all().map(({ record }) => record),
-      this.#defaultHostIp,
+      this.defaultHostIp,
     ).some((other) => portsOverlap(other, { protocol, published, hostIp }));
   }
 

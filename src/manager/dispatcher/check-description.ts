@@ -39,6 +39,9 @@ export function checkDescription(nodeId: string, description: NodeDescription | 
   if (ips.length > hostAddressesMax || ips.some((text) => canonicalIp(text) !== text)) {
     refuse(`the host's addresses must be at most ${hostAddressesMax} IP addresses`);
   }
+  const defaultIp = description.addresses?.defaultIp;
+  if (defaultIp !== undefined && canonicalIp(defaultIp) !== defaultIp)
+    refuse("the default address of ports must be an IP address");
   const routes = description.routes?.subnets ?? [];
   if (routes.length > nodeRoutesMax || !routes.every(isRoute))
     refuse(`the host's routes must be at most ${nodeRoutesMax} IPv4 subnets`);

@@ -42,6 +42,12 @@ export function servicesWithImplicitAccess(services: Iterable<Service>): string[
     .sort(byText);
 }
 
+/** Omits the label if it closes the service, which needs no right. */
+export function withoutClosingLabel(labels: Readonly<Record<string, string>>): typeof labels {
+  const { [cloudMetadataLabel]: value, ...others } = labels;
+  return value === "false" ? others : labels;
+}
+
 /** Throws INVALID_ARGUMENT for a malformed label, and for one that cannot be enforced. */
 export function checkMetadataLabel(spec: ServiceSpec): void {
   const label = labelOf(spec);

@@ -8,7 +8,7 @@ const silentPeersMax = 20;
 
 /** The part of the node's description that is about its networks. */
 export function describeNetworks(
-  overlay: Pick<Overlay, "portHolders" | "hostRoutes" | "tunnel" | "underlayMtu">,
+  overlay: Pick<Overlay, "defaultHostIp" | "portHolders" | "hostRoutes" | "tunnel" | "underlayMtu">,
   paths: Pick<DataPaths, "broken" | "answering">,
 ): Pick<NodeDescription, "heldPorts" | "addresses" | "routes" | "tunnelFaults" | "dataPaths"> {
   const { problem } = overlay.tunnel;
@@ -16,7 +16,7 @@ export function describeNetworks(
   const silentPeers = overlay.tunnel.silentPeers.slice(0, silentPeersMax);
   return {
     heldPorts: describeHeldPorts(overlay.portHolders()),
-    addresses: describeAddresses(),
+    addresses: describeAddresses(overlay.defaultHostIp),
     // The leader fills in `unprobed`.
     dataPaths: { ...paths, unprobed: [], mtu: overlay.underlayMtu },
     routes: { subnets: [...overlay.hostRoutes] },

@@ -1,3 +1,4 @@
+import { defined } from "../../base/defined.ts";
 import { isLoopback } from "../../base/ip.ts";
 import type { HeldPort } from "../../gen/skep/HeldPort.ts";
 import type { HostAddresses } from "../../gen/skep/HostAddresses.ts";
@@ -39,7 +40,7 @@ export function describeHeldPorts(holders: readonly Listener[]): HeldPort[] {
  * The addresses to which services can bind ports, for the node description. Omits container bridges, which change too
  * often.
  */
-export function describeAddresses(): HostAddresses {
+export function describeAddresses(defaultIp?: string): HostAddresses {
   const ips = hostAddresses((link) => !isForContainers(link)).filter((ip) => !isLoopback(ip));
-  return { ips: ips.slice(0, hostAddressesMax) };
+  return { ips: ips.slice(0, hostAddressesMax), ...defined({ defaultIp }) };
 }

@@ -83,6 +83,7 @@ describe("the cloud's metadata service", function () {
     await network?.destroy();
   });
 
+  // Effect of dockerd: cloud-metadata-address
   it("refuses a new service and its commands at once, except for DNS and NTP", async () => {
     await create("new");
     assert.match(await fetchFrom("new"), refused);
@@ -148,6 +149,7 @@ describe("the cloud's metadata service", function () {
     assert.match(await fetchFrom("old"), /credentials/);
   });
 
+  // Effect of dockerd: allow-build-cloud-metadata
   it("refuses builds unless the daemon allows them, which opens no task", async () => {
     assert.match(await build(), refused);
     await restart("--allow-build-cloud-metadata");

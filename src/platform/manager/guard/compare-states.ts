@@ -5,6 +5,7 @@ import { certificateFindings } from "./certificate-findings.ts";
 import type { Finding } from "./finding.ts";
 import type { GuardedState } from "./guarded-state.ts";
 import { withLabelAnswers } from "./label-answers.ts";
+import { portFindings } from "./port-findings.ts";
 import { siteFindings } from "./site-findings.ts";
 
 /** What the guard knows about a write, besides the states before and after it. */
@@ -32,6 +33,9 @@ export function compareStates(
       isRollback,
     }),
     ...certificateFindings(view, before, after, nowMs),
+    ...(isRollback
+      ? []
+      : portFindings(before.publishing, after.publishing, () => view.all("node"))),
     ...adminFindings(before.users, after.users),
   ];
   return withLabelAnswers(findings, before.answers, isRollback ? [] : after.answers, nowMs);

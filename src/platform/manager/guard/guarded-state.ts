@@ -6,6 +6,7 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { User } from "../../../gen/skep/User.ts";
 import { policyTextOf } from "../../../model/autoscale.ts";
+import { unboundPortsOf } from "../../../model/networks/database-ports.ts";
 import { specName } from "../../../model/object-name.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
 import type { StoreView } from "../../../store/store-view.ts";
@@ -19,6 +20,8 @@ export interface GuardedState {
   readonly services: readonly RoutedService[];
   readonly certificates: readonly Pick<Secret, "spec">[];
   readonly users: readonly User[];
+  /** The specs that publish a port without an address. */
+  readonly publishing: readonly ServiceSpec[];
   readonly answers: readonly LabelledService[];
 }
 
@@ -45,6 +48,7 @@ export function guardedState(view: StoreView, planned: PlannedSpecs = new Map())
       ({ spec, superseded }) => !superseded && isCertificateSecret(spec),
     ),
     users: view.cluster()?.users?.users ?? [],
+    publishing: publishingSpecs(view, planned),
     answers: labelledServices(view, planned),
   };
 }
@@ -78,6 +82,15 @@ export function stateAfterDryRun(
       ...secrets.filter(isCertificateSecret).map((spec) => ({ spec })),
     ],
   };
+}
+
+function publishingSpecs(view: StoreView, planned: PlannedSpecs): ServiceSpec[] {
+  const unchanged = [...view.all("service")].flatMap(({ spec, pendingDelete }) =>
+    pendingDelete || planned.has(specName(spec)) ? [] : [spec],
+  );
+  return [...unchanged, ...planned.values()].filter(
+    (spec): spec is ServiceSpec => unboundPortsOf(spec).length > 0,
+  );
 }
 
 function labelledServices(view: StoreView, planned: PlannedSpecs): LabelledService[] {

@@ -10,7 +10,7 @@ import type { NetworkSpecInput } from "../../../gen/skep/NetworkSpec.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import { defaultCapabilities } from "../../../model/containers/default-capabilities.ts";
 import { defaultVxlanPort, workerImagePort } from "../../../model/defaults.ts";
-import { cloudMetadataLabel } from "../../../model/networks/cloud-metadata.ts";
+import { withoutClosingLabel } from "../../../model/networks/cloud-metadata.ts";
 import { defaultWireguardPort } from "../../../model/networks/encrypted-network.ts";
 import { hostNetwork } from "../../../model/networks/host-network.ts";
 import { adminPrivilegeKeys } from "../../../model/privileges/task-privileges.ts";
@@ -83,8 +83,7 @@ function* rightsForValues(spec: ServiceSpec, names: StackNames): Iterable<Requir
   // harmless as a tmpfs mount.
   const { [privilegeLabels.shm_size]: _shmSize, ...labels } = container.labels;
   for (const label of confinedOptionLabels) delete labels[label];
-  if (labels[cloudMetadataLabel] === "false") delete labels[cloudMetadataLabel];
-  yield* rightsForLabels("containers", labels);
+  yield* rightsForLabels("containers", withoutClosingLabel(labels));
   for (const name of container.capabilityAdd) {
     // Hardened services drop all capabilities, and add some of the default ones again.
     if (!defaultCapabilities.includes(capabilityName(name)))

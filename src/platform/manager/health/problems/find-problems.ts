@@ -23,6 +23,7 @@ import { killProblems } from "./kill-problems.ts";
 import { clockProblems, nodeProblems, swarmClockProblems } from "./node-problems.ts";
 import { outdatedVolumeProblems } from "./outdated-volumes.ts";
 import { pathProblems } from "./path-problems.ts";
+import { databasePortProblems } from "./port-problems.ts";
 import { pressureProblems } from "./pressure-problems.ts";
 import { problemOf, swarmSubject } from "./problem.ts";
 import { withProblemTimes } from "./problem-times.ts";
@@ -61,6 +62,7 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
   yield clearTrafficProblems(view);
   yield natProblems(view);
   yield* subnetProblems(view);
+  yield databasePortProblems(view);
   yield outdatedVolumeProblems(view);
   yield spareVolumeProblems(view);
   for (const volume of [...view.all("volume")])

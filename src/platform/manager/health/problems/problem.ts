@@ -33,6 +33,7 @@ export const problemKinds = [
   "clear-traffic",
   "nat",
   "subnet",
+  "public-port",
   "replicas",
   "volume",
   "job",
