@@ -44,8 +44,7 @@ const columns = [
 export function addServiceCommands(program: Command, open: OpenSession): void {
   const service = program.command("service").description("Manage services");
   addCreateFlags(
-    service
-      .command("create")
+    withChangeGuardFlags(service.command("create"))
       .description("Create a service")
       .argument("<image>")
       .argument("[command...]", "command and arguments")

@@ -147,11 +147,7 @@ async function runSteps(context: DeployContext): Promise<void> {
   const built = await provideImages(context, inputs);
   const planned = await planRelease(context, inputs, built);
   const guard = undoGuard(checkoutDeploy, built.model);
-  const { mountsMissingVolume } = planned.plan;
-  const created = await submitRelease(session, stack, planned.request, flags, {
-    guard,
-    mountsMissingVolume,
-  });
+  const created = await submitRelease(session, stack, planned.request, flags, { guard });
   if (!flags.dryRun) checkoutDeploy.sentFiles?.save();
   await awaitOutcome(context, created, planned, built);
 }

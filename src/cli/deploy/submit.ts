@@ -94,21 +94,18 @@ interface SubmitOptions {
   readonly guard?: UndoGuard;
   /** The release to roll back to. */
   readonly to?: number;
-  /** A service mounts an external volume that no node has. The user has been warned. */
-  readonly mountsMissingVolume?: boolean;
 }
 
 /**
- * Submits a release (or a dry run) to the leader through the change guard, which confirms or refuses risky changes. On
- * a terminal it also confirms changes that would cut services off from their data. If the release is refused, throws
- * without changing anything.
+ * Submits a release (or a dry run) to the leader through the change guard, which confirms or refuses risky changes. If
+ * the release is refused, throws without changing anything.
  */
 export async function submitRelease(
   session: Session,
   stack: string,
   request: ReleaseRequestJson | ReleaseOptionsJson,
   flags: ReleaseFlags,
-  { guard, to, mountsMissingVolume = false }: SubmitOptions = {},
+  { guard, to }: SubmitOptions = {},
 ): Promise<ReleaseCreatedJson> {
   const { dryRun = false } = flags;
   const body = { ...request, Timeout: parseWaitTimeout(flags) };
@@ -132,7 +129,7 @@ export async function submitRelease(
   if (!dryRun && !mayAsk(flags) && !guard?.hasCandidates) return await write();
   // The answers decide which protections a rollback keeps.
   const planned = await send(true, onlyAccepting(to === undefined ? {} : flags));
-  const { Unchanged, Release, Findings = [], DataChanges: dataChanges = [] } = planned;
+  const { Unchanged, Release, Findings = [] } = planned;
   const ownFindings = guard?.undoneBy(planned) ?? [];
   const undone = clientFindings(
     stack,
@@ -140,15 +137,8 @@ export async function submitRelease(
     Unchanged ? [] : Release.Services,
     session.now(),
   );
-  if (!dryRun) for (const text of dataChanges) session.warn(text);
-  const needsConfirmation = dataChanges.length > 0 || (mountsMissingVolume && !Unchanged);
-  await reviewFindings(session, [...undone, ...Findings], flags, {
-    ...options,
-    needsConfirmation,
-  });
-  if (dryRun) return planned;
-  const created = await write(Findings);
-  return { ...created, Warnings: created.Warnings.filter((text) => !dataChanges.includes(text)) };
+  await reviewFindings(session, [...undone, ...Findings], flags, options);
+  return dryRun ? planned : await write(Findings);
 }
 
 // The on-undo setting. Falls back to the deployed one if a compose file was left out, since that file may be the one

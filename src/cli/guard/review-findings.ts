@@ -25,8 +25,6 @@ export interface ReviewOptions {
   readonly requested?: readonly GuardFindingKind[];
   /** The kinds of finding that would only repeat the command line, and are not even shown. */
   readonly ignored?: readonly GuardFindingKind[];
-  /** Prompt even without findings, because the caller has printed a warning of its own. */
-  readonly needsConfirmation?: boolean;
 }
 
 /** Shows the change guard's findings before a change. Throws unless all of them are accepted. A dry run only warns. */
@@ -36,7 +34,7 @@ export async function reviewFindings(
   flags: ChangeGuardFlags,
   options: ReviewOptions = {},
 ): Promise<void> {
-  const { noun = "change", ignored = [], needsConfirmation } = options;
+  const { noun = "change", ignored = [] } = options;
   const findings = all.filter((finding) => !isAmong(ignored, finding));
   const open = findings.filter(
     (finding) => !finding.Answered && !flags.accept?.some((name) => accepts(name, nameOf(finding))),
@@ -53,8 +51,7 @@ export async function reviewFindings(
     messages.push(`the ${noun} would be refused for that; ${advice}`);
   }
   for (const message of messages) session.warn(message);
-  if (!flags.dryRun && (needsConfirmation || [...actions.values()].includes("ask")))
-    await confirm(question, flags);
+  if (!flags.dryRun && [...actions.values()].includes("ask")) await confirm(question, flags);
 }
 
 export function findingMessage({ Text, Advice }: GuardFindingJson): string {

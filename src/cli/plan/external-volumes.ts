@@ -4,10 +4,10 @@ import type { Session } from "../session.ts";
 import { similarNames } from "../text/similar-names.ts";
 
 /**
- * Warns of external volumes that no node has, because a misspelt name would silently give a service an empty one.
- * Resolves with their names.
+ * Warns of external volumes that no node has, and suggests names among those that the user may see. The leader refuses
+ * a new mount of such a volume.
  */
-export async function warnOfMissingVolumes(session: Session, model: StackModel): Promise<string[]> {
+export async function warnOfMissingVolumes(session: Session, model: StackModel): Promise<void> {
   // Skip templated names, which are expanded per task.
   const names = Object.values(model.volumes).flatMap(({ external, name = "" }) =>
     external === true && !name.includes("{{") ? name : [],
@@ -21,16 +21,13 @@ export async function warnOfMissingVolumes(session: Session, model: StackModel):
     return isMissing ? [name] : [];
   });
   const missing = (await Promise.all(checks)).flat();
-  if (missing.length === 0) return [];
+  if (missing.length === 0) return;
   // Only needed for a hint, so errors must not fail the deploy.
   const volumes = await session.client.clusterVolumes.list().catch(() => []);
   const existing = volumes.map(({ Name }) => Name);
   for (const name of missing) {
     const similar = similarNames(name, existing);
     const hint = similar.length > 0 ? `; did you mean ${similar.join(" or ")}?` : "";
-    session.warn(
-      `volume ${name} is external, but no node has it: its tasks begin with an empty one${hint}`,
-    );
+    session.warn(`volume ${name} is external, but no node has it${hint}`);
   }
-  return missing;
 }

@@ -46,7 +46,7 @@ export async function makePlan(
   resolveImage: ResolveImage,
   built?: ReadonlyMap<string, BuiltImage>,
   baseline?: VariableChangeBaseline,
-): Promise<StackPlan & { readonly mountsMissingVolume: boolean }> {
+): Promise<StackPlan> {
   const state = {
     ...(await readState(session, stack)),
     ...(baseline && { services: baseline.services }),
@@ -66,13 +66,11 @@ export async function makePlan(
     const specs = serviceSpecs(stack, stackModel, state);
     return { specs, withheld: await withholdPrivileges(session.client, specs) };
   };
-  const [{ specs, withheld: privilegeWarnings }, baselineSpecs, missingVolumes] = await Promise.all(
-    [
-      renderSpecs(model),
-      Promise.all(baselineModels.map(renderSpecs)),
-      warnOfMissingVolumes(session, model),
-    ],
-  );
+  const [{ specs, withheld: privilegeWarnings }, baselineSpecs] = await Promise.all([
+    renderSpecs(model),
+    Promise.all(baselineModels.map(renderSpecs)),
+    warnOfMissingVolumes(session, model),
+  ]);
   const desired = baseline
     ? patchedSpecs(state, baselineSpecs, specs, baseline.changedNames)
     : specs;
@@ -99,10 +97,7 @@ export async function makePlan(
     );
   const warnings = [...steps.warnings, ...privilegeWarnings, ...droppedWarnings];
   const plan = { ...steps, ...images, warnings };
-  const mountsMissingVolume = plan.services
-    .flatMap(({ spec }) => spec.TaskTemplate.ContainerSpec?.Mounts ?? [])
-    .some(({ Source = "" }) => missingVolumes.includes(Source));
-  return { ...(baseline ? plan : await withFailedJobs(session, plan)), mountsMissingVolume };
+  return baseline ? plan : await withFailedJobs(session, plan);
 }
 
 /** The user's registry credentials for each image that was not built. */

@@ -54,9 +54,11 @@ export async function createService(
   const spec = specOfFlags(image, args, resolvedFlags, files);
   await requirePortAddresses(session.client, [spec]);
   await checkDaemonHasFlags(session.client, flags);
-  const { ID, Warnings } = await session.client.services.create(
-    flags.resolveImage === false ? spec : await pinImage(session, spec, auth),
-    { headers: flags.withRegistryAuth === true ? auth : {} },
+  const pinned = flags.resolveImage === false ? spec : await pinImage(session, spec, auth);
+  const { ID, Warnings } = await guardedWrite(session, flags, ({ headers }) =>
+    session.client.services.create(pinned, {
+      headers: { ...headers, ...(flags.withRegistryAuth && auth) },
+    }),
   );
   for (const warning of Warnings ?? []) session.warn(warning);
   session.print(ID);
@@ -189,13 +191,20 @@ function withReplicas(spec: ServiceSpecJson, replicas: number): ServiceSpecJson 
 }
 
 /** Tells the change guard which losses these flags explicitly ask for. */
-function intendedLosses({ replicas, labelRm, labelAdd, routeRm }: ServiceFlags): ReviewOptions {
+function intendedLosses({
+  replicas,
+  labelRm,
+  labelAdd,
+  routeRm,
+  mountRm,
+}: ServiceFlags): ReviewOptions {
   const removesLabel = labelRm?.includes(routesLabel);
   const replacesLabel = labelAdd?.some((text) => text.startsWith(`${routesLabel}=`));
   return {
     requested: [
       ...(replicas === undefined ? [] : ["last-task" as const]),
       ...(removesLabel ? ["route" as const] : []),
+      ...(mountRm ? ["data" as const] : []),
     ],
     ignored: routeRm && !removesLabel && !replacesLabel ? ["route"] : [],
   };

@@ -60,8 +60,15 @@ export interface Admission {
   /** Replaces the data of a secret or config. Without this hook, only labels can change, as in Swarm. */
   changeContent?(tx: Transaction, update: FileUpdate, change: ContentChange): ChangedFile;
 
-  /** Captures the state before a risky write. The returned function runs after the write and reports any harm done. */
-  beginComparison?(tx: StoreView, nowMs: number): (isRollback: boolean) => GuardFinding[];
+  /**
+   * Captures the state before a risky write, which `previous` keeps showing. The returned function runs after the write
+   * and reports any harm done.
+   */
+  beginComparison?(
+    tx: StoreView,
+    previous: StoreView,
+    nowMs: number,
+  ): (isRollback: boolean) => GuardFinding[];
 }
 
 export interface PriorServiceState {

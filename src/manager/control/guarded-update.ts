@@ -35,7 +35,9 @@ export function guardedUpdate<T extends object>(
     const comparisons =
       request.guard === "GUARD_SKIP"
         ? []
-        : admissions.flatMap((admission) => admission.beginComparison?.(tx, clock.now()) ?? []);
+        : admissions.flatMap(
+            (admission) => admission.beginComparison?.(tx, store.begin(), clock.now()) ?? [],
+          );
     const result = write(tx);
     const findings = comparisons.flatMap((compare) => compare(request.rollback ?? false));
     return { ...result, ...judgeFindings(findings, request) };

@@ -72,7 +72,7 @@ describe("edits of a project with data", function () {
     const project = new DeployProject(cluster.first, "two", files(server("x") + server("y", "b")));
     await project.skep(`${stackDeploy} two`);
     project.write(files(server("x", "b") + server("y")));
-    await project.skep(`${stackDeploy} two`);
+    await project.skep(`${stackDeploy} --accept data:x --accept data:y two`);
     await assertTurns(project, "two_x", 2);
     project.write(files(server("x", "b") + server("z")));
     assert.match(await project.skep(`${stackDeploy} two`, 1), /beside service two_y.*--prune/);

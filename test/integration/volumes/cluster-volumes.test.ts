@@ -47,7 +47,7 @@ describe("the commands for the cluster's volumes", function () {
   });
 
   it("list the volumes of other nodes", async () => {
-    await run(deploy("--detach"));
+    await run(deploy("--detach --accept data:db"));
     await cluster.converged("shop_db", 1);
     await until("the volume's size", 60_000, async () =>
       /^shop_db +h2 +\S+kB +shop_db +stay +ready$/m.test(await run("volume ls --cluster")),

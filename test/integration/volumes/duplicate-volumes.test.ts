@@ -72,11 +72,12 @@ describe("a deploy that would give a service an empty volume", function () {
     }
   });
 
-  it("asks in a terminal if no node suits all, and only warns a script", async () => {
+  it("asks in a terminal if no node suits all, and refuses a script", async () => {
     write({ a: "", b: "h2", c: "h1" });
-    assert.match((await project.answer(deploy, "n")).asked, /listed as shop_data@shop_c/);
+    assert.match((await project.answer(deploy, "n")).asked, /separate volume shop_data@shop_c/);
+    assert.match(await project.skep(deploy, 1), /--accept data:c/);
     assert.doesNotMatch(await project.skep("service ls"), /shop_c/);
-    assert.match(await project.skep(deploy), /listed as shop_data@shop_c/);
+    assert.match(await project.skep(`${deploy} --accept data:c`), /listed as shop_data@shop_c/);
     assert.equal(await filesOf("shop_c"), "c");
   });
 
@@ -90,11 +91,17 @@ describe("a deploy that would give a service an empty volume", function () {
     assert.equal(await filesOf("shop_c"), "a b c");
   });
 
-  it("asks about a missing external volume, and names similar ones", async () => {
+  it("refuses a missing external volume until it exists, and names similar ones", async () => {
     write({ a: "" }, { external: true, name: "shop_dtaa" });
     const { asked } = await project.answer(`${deploy} -p blog`, "n");
     assert.match(asked, /shop_dtaa is external, but no node has it.*did you mean shop_data\?/);
+    for (const line of [
+      `${deploy} -p blog`,
+      "stack deploy -c compose.yaml --resolve-image never blog",
+    ])
+      assert.match(await project.skep(line, 1), /skep volume create shop_dtaa.*--accept data:a/s);
     assert.doesNotMatch(await project.skep("service ls"), /blog_a/);
-    assert.match(await project.skep(`${deploy} -p blog`), /did you mean shop_data\?/);
+    await project.skep("volume create shop_dtaa");
+    await project.skep(`${deploy} -p blog`);
   });
 });

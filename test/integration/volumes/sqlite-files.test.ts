@@ -168,13 +168,14 @@ describe(`databases of SQLite in mounted files, seed ${seed}`, function () {
     const command = `${binaries.skep} -H unix://${cluster.first.socket} ${deploy} -f ${shop.folder}/compose.yaml`;
     const terminal = new Terminal(command, process.env);
     try {
-      await terminal.type("", /shop_empty gets volume .* left behind.*\[y\/N\]/s, timeoutMs);
+      await terminal.type("", /shop_empty would have the empty volume .*\[y\/N\]/s, timeoutMs);
       await terminal.type("\r", /Cancelled/, timeoutMs);
     } finally {
       terminal.close();
     }
     await commitAndCheck();
-    const [, wayBack = ""] = /`skep (stack rollback.*?)`/.exec(await shop.skep(deploy)) ?? [];
+    const [, wayBack = ""] =
+      /`skep (stack rollback.*?)`/.exec(await shop.skep(`${deploy} --accept data:empty`)) ?? [];
     await shop.skep(wayBack);
     await commitAndCheck();
   });

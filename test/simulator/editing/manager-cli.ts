@@ -1,3 +1,4 @@
+import { acceptHeader } from "../../../src/api/wire/guard.ts";
 import type { ReleaseCreatedJson } from "../../../src/api/wire/release.ts";
 import { must } from "../../../src/base/assert.ts";
 import { silentLogger } from "../../../src/base/log.ts";
@@ -70,14 +71,20 @@ export class ManagerCli extends ApiClient {
 
   async #release(route: string, content: object, timeoutMs: number): Promise<readonly string[]> {
     const body = { ...content, Prune: "released", Timeout: timeoutMs * 1e6 };
-    return (await this.post<ReleaseCreatedJson>(`/stacks/${stack}/${route}`, { body })).Warnings;
+    // The user means every edit, also one that leaves data behind.
+    const options = { body, headers: { [acceptHeader]: "data:*" } };
+    return (await this.post<ReleaseCreatedJson>(`/stacks/${stack}/${route}`, options)).Warnings;
   }
 
-  async #call<T>(method: string, path: string, { query = {}, body }: CallOptions): Promise<T> {
+  async #call<T>(
+    method: string,
+    path: string,
+    { query = {}, body, headers = {} }: CallOptions,
+  ): Promise<T> {
     const search = new URLSearchParams();
     for (const [key, value] of Object.entries(query))
       if (value !== undefined) search.set(key, String(value));
-    const answer = await inject(this.#app, { method, path: `${path}?${search}`, body });
+    const answer = await inject(this.#app, { method, path: `${path}?${search}`, body, headers });
     if (answer.status >= 400) throw new ApiError(answer.status, answer.text());
     return answer.json() as T;
   }

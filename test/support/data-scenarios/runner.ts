@@ -229,7 +229,7 @@ export class ScenarioRunner {
     const before = await driver.containers();
     this.#oracle.beginCommand(isExcused);
     const specs = fault === undefined ? await this.#serviceSpecs() : undefined;
-    const { isOk, output } = await driver.skep(line);
+    const { isOk, output } = await this.#skep(line, isExcused);
     this.#transcript.push(`$ skep ${line}`, output);
     this.#events.push(`${/^\w+( \w+)?/.exec(line)?.[0]} ${isOk ? "succeeds" : "fails"}`);
     if (!this.toleratesFalseAlarms && output.includes("is missing on node"))
@@ -258,6 +258,19 @@ export class ScenarioRunner {
     const closed = this.#oracle.told(isExcused ? output.split("\n").filter(holds) : [], after);
     if (line.includes("prune --all")) this.#oracle.forgetUnused(after);
     return { isOk, output, closed };
+  }
+
+  // The user accepts what the guard finds, unless the step is meant to keep all data.
+  async #skep(line: string, mayAccept: boolean): Promise<CommandResult> {
+    const result = await this.#driver.skep(line);
+    const answers = result.output.match(/--accept data:[\w-]+/g);
+    if (result.isOk || answers === null || !mayAccept) return result;
+    this.#transcript.push(`$ skep ${line}`, result.output);
+    this.#events.push("accepted finding");
+    const accepted = await this.#driver.skep([line, ...answers].join(" "));
+    if (accepted.isOk && !/left behind|with different data/.test(accepted.output))
+      throw new Error(`a change that leaves no data behind is refused: ${line}`);
+    return accepted;
   }
 
   async #inject({ kind, host: target, afterMs }: Fault): Promise<void> {

@@ -15,6 +15,7 @@ import { checkNotForRepository } from "../data/repository/spec.ts";
 import { appliedVolumesOf, checkChangedDrivers } from "../data/volumes/changed-drivers.ts";
 import { volumeWarnings } from "../data/volumes/spec-warnings.ts";
 import { compareStates } from "../guard/compare-states.ts";
+import { dataFindings } from "../guard/data-findings.ts";
 import { guardedState } from "../guard/guarded-state.ts";
 import { restoreWarnings } from "../health/forecast/policy-warnings.ts";
 import { admitSpec } from "../monitoring/autoscaler/admit-spec.ts";
@@ -91,9 +92,15 @@ const manualChanges: Admission = {
 
 /** Compares the cluster before and after a write to find harmful effects, such as a site losing its route. */
 const changeGuard: Admission = {
-  beginComparison(tx, nowMs) {
+  beginComparison(tx, previous, nowMs) {
     const before = guardedState(tx);
-    return (isRollback) => compareStates(tx, before, guardedState(tx), { nowMs, isRollback });
+    return (isRollback) => {
+      const requested = [...tx.all("service")].flatMap(({ id, spec, pendingDelete }) =>
+        spec && !pendingDelete && spec !== previous.get("service", id)?.spec ? spec : [],
+      );
+      const findings = isRollback ? [] : dataFindings(previous, { requested, isWholeStack: false });
+      return compareStates(tx, before, guardedState(tx), { nowMs, isRollback, findings });
+    };
   },
 };
 

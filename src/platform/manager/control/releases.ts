@@ -62,7 +62,7 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
       const acceptGuarded = (tx: Transaction) => {
         const before = guardedState(tx);
         const ofSources = sourceFindings(tx, request);
-        const response = accept(tx);
+        const { dataFindings = [], ...response } = accept(tx);
         // An empty `basis` means that this is a retry of a request that already created its release.
         if (response.basis === "" || request.guard === "GUARD_SKIP") return response;
         // Even without a new release, the labels of a secret may have changed.
@@ -70,7 +70,7 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
         const findings = compareStates(tx, before, guardedState(tx, plannedByRelease(steps)), {
           nowMs: clock.now(),
           isRollback: request.isRollback,
-          findings: response.isUnchanged ? [] : ofSources,
+          findings: response.isUnchanged ? [] : [...ofSources, ...dataFindings],
         });
         const report = request.isDryRun ? reportFindings : judgeFindings;
         return { ...response, ...report(findings, request) };

@@ -23,6 +23,8 @@ import type { StoreView, Transaction } from "../../../store/store-view.ts";
 import { checkStackEdit } from "../data/handover/check-edit.ts";
 import { withRenewals } from "../data/managed/renewals.ts";
 import { withSharedFiles } from "../data/managed/shared-files.ts";
+import { dataFindings } from "../guard/data-findings.ts";
+import type { Finding } from "../guard/finding.ts";
 import { admitExpiry } from "../stacks/expiry/admit.ts";
 import { withCurrentContent } from "../stacks/variables/based-request.ts";
 import { withEarlierInputs } from "../stacks/variables/earlier-inputs.ts";
@@ -64,7 +66,7 @@ export function acceptRelease(
   tx: Transaction,
   rawRequest: CreateReleaseRequest,
   context: AcceptContext,
-): CreateReleaseResponse {
+): CreateReleaseResponse & { readonly dataFindings?: readonly Finding[] } {
   const { stack } = rawRequest;
   const releases = releasesOf(tx, stack);
   const serving = releases.find(hasSucceeded);
@@ -208,11 +210,21 @@ export function acceptRelease(
   assertRelease(tx, stored);
   tx.create("release", stored);
   pruneReleases(tx, stack);
+  const edit = {
+    requested: specs,
+    removed,
+    isWholeStack: true,
+    imageVolumes: request.imageVolumes,
+  };
   return {
     ...response,
     release,
     isUnchanged: false,
-    dataChanges: { texts: [...dataCheck.changes, ...duplicateVolumes] },
+    dataChanges: {
+      texts: [...dataCheck.changes, ...duplicateVolumes.map(({ warning }) => warning)],
+    },
+    // A rollback is the way back, whatever data it returns to.
+    dataFindings: request.isRollback ? [] : dataFindings(tx, edit, duplicateVolumes),
   };
 }
 

@@ -20,7 +20,8 @@ import { withPreviewedSpec } from "../../../model/specs/revisions.ts";
 import { sameEndpoint, sameRuntimeSpec, sameServiceSpec } from "../../../model/specs/same-specs.ts";
 import { messageCodec } from "../../../rpc/load-proto.ts";
 import type { StoreView, Transaction } from "../../../store/store-view.ts";
-import { jointWarnings } from "../data/volumes/joint-warnings.ts";
+import { jointDuplicates } from "../data/volumes/joint-duplicates.ts";
+import type { DuplicateVolume } from "../data/volumes/spec-warnings.ts";
 import { desiredSlots } from "../service-health/desired-slots.ts";
 import { type MoveContext, writeStep } from "./apply-move.ts";
 import type { Content } from "./content.ts";
@@ -124,10 +125,8 @@ export function otherServices(
 
 export interface StepWarnings {
   readonly warnings: string[];
-  /**
-   * The subset of `warnings` about a service getting a duplicate of a volume. The CLI asks for confirmation of these.
-   */
-  readonly duplicateVolumes: string[];
+  /** The duplicates of volumes that `warnings` tells of. */
+  readonly duplicateVolumes: DuplicateVolume[];
 }
 
 /**
@@ -160,8 +159,11 @@ export function dryRunSteps(
   const written = changing.flatMap(
     ({ name, spec }) => (spec && scratch.byName("service", name)) ?? [],
   );
-  const duplicateVolumes = jointWarnings(scratch, written);
-  return { warnings: [...new Set([...warnings, ...duplicateVolumes])], duplicateVolumes };
+  const duplicateVolumes = jointDuplicates(scratch, written);
+  return {
+    warnings: [...new Set([...warnings, ...duplicateVolumes.map(({ warning }) => warning)])],
+    duplicateVolumes,
+  };
 }
 
 // The services of the current release, and those that later failed releases created and left behind.

@@ -14,7 +14,7 @@ import { hasNamedVolumes } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { checkDatabaseServers } from "./databases.ts";
 import { deletedVolumeWarnings } from "./deleted-data.ts";
-import { type StackEdit, shortNameOf } from "./edit.ts";
+import { activeSpecsOf, type EditRequest, shortNameOf, stackEditOf } from "./edit.ts";
 import { dataChangesOf } from "./left-behind.ts";
 import { checkImplicitWriters, checkOrphanWriters, checkOtherStacks } from "./other-writers.ts";
 import { successorAt } from "./take-over.ts";
@@ -37,11 +37,13 @@ export function checkStackEdit(
   removed: readonly string[],
   { isRollback = false, imageVolumes }: PlannedImages & { readonly isRollback?: boolean } = {},
 ): DataCheck {
-  const { warnings, changes } = check(
-    view,
-    { stack, requested, isWholeStack: true, imageVolumes },
+  const { warnings, changes } = check(view, {
+    stack,
+    requested,
     removed,
-  );
+    isWholeStack: true,
+    imageVolumes,
+  });
   const deleted = isRollback ? requested.flatMap((spec) => deletedVolumeWarnings(view, spec)) : [];
   return {
     warnings: [
@@ -74,8 +76,7 @@ export function checkServiceEdit(view: StoreView, spec: ServiceSpec): string[] {
   const hasStorage = (version: ServiceSpec | null | undefined) =>
     hasNamedVolumes(version?.task) || version?.task?.container?.mounts.length;
   if (!hasStorage(spec) && !hasStorage(dataOwnerNamed(view, specName(spec))?.spec)) return [];
-  return check(view, { stack: stackOfSpec(spec), requested: [spec], isWholeStack: false }, [])
-    .warnings;
+  return check(view, { stack: stackOfSpec(spec), requested: [spec], isWholeStack: false }).warnings;
 }
 
 /** The warnings for `service rollback`. Throws FAILED_PRECONDITION if that would add a second writer. */
@@ -106,28 +107,14 @@ export function checkRollback(
   ];
 }
 
-function check(
-  view: StoreView,
-  request: Omit<StackEdit, "before" | "after">,
-  removed: readonly string[],
-): DataCheck {
-  const { stack, requested } = request;
-  const replaced = new Set([...requested.map(specName), ...removed]);
-  const isInEdit = (spec: ServiceSpec) =>
-    replaced.has(specName(spec)) || (stack !== "" && stackOfSpec(spec) === stack);
-  const all = activeSpecsOf(view);
-  const before = all.filter(isInEdit);
-  const after = [...requested, ...before.filter((spec) => !replaced.has(specName(spec)))];
-  const edit = { ...request, before, after };
-  const foreign = all.filter((spec) => !isInEdit(spec) && stackOfSpec(spec) !== stack);
+function check(view: StoreView, request: EditRequest): DataCheck {
+  const edit = stackEditOf(view, request);
+  const outside = activeSpecsOf(view).filter((spec) => !edit.before.includes(spec));
+  const foreign = outside.filter((spec) => stackOfSpec(spec) !== edit.stack);
   const changes = dataChangesOf(view, edit);
   const writerWarnings = [
     ...checkOrphanWriters(edit),
-    ...checkDatabaseServers(
-      view,
-      edit,
-      all.filter((spec) => !isInEdit(spec)),
-    ),
+    ...checkDatabaseServers(view, edit, outside),
     ...checkOtherStacks(view, edit, foreign),
     ...checkImplicitWriters(view, edit),
   ];
@@ -135,11 +122,4 @@ function check(
     warnings: [...new Set([...writerWarnings, ...changes.map(({ text }) => text)])],
     changes: [...new Set(changes.flatMap(({ text, isLeftBehind }) => (isLeftBehind ? text : [])))],
   };
-}
-
-/** Excludes services that are being deleted, or are held back because another service writes to their data. */
-function activeSpecsOf(view: StoreView): ServiceSpec[] {
-  return [...view.all("service")].flatMap(({ pendingDelete, handover, spec }) =>
-    pendingDelete || handover?.heldBackBy ? [] : (spec ?? []),
-  );
 }

@@ -1,11 +1,10 @@
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import { dataOwnerNamed, dataRecordsOf } from "../../../../model/managed/records.ts";
 import { specName } from "../../../../model/object-name.ts";
-import { copiesOf } from "../../../../model/volumes/copies.ts";
 import { nodesWithoutInventory } from "../../../../model/volumes/home-state.ts";
 import { taskOfSlot, volumeNamed } from "../../../../model/volumes/task-volumes.ts";
-import { currentUsersOf } from "../../../../model/volumes/tracking.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { volumeExists } from "./contents.ts";
 
 /** Warns about each volume that the rollback target `spec` mounts, but that has since been deleted. */
 export function deletedVolumeWarnings(view: StoreView, spec: ServiceSpec): string[] {
@@ -16,19 +15,10 @@ export function deletedVolumeWarnings(view: StoreView, spec: ServiceSpec): strin
   const task = taskOfSlot(service, 1);
   return dataRecordsOf(view, service, 1).flatMap(({ source, path, copyFrom }) => {
     const [name = ""] = source.split("/"); // The source is "VOLUME" or "VOLUME/SUBPATH".
-    if (copyFrom || !volumeNamed(task, name) || exists(view, name)) return [];
+    if (copyFrom || !volumeNamed(task, name) || volumeExists(view, name)) return [];
     const text = `service ${specName(spec)} gets volume ${name} at ${path}, which has been deleted, so it begins without that data`;
     return view.cluster()?.repository
       ? `${text}; \`skep volume backups ${name}\` shows whether a backup has it`
       : text;
   });
-}
-
-function exists(view: StoreView, name: string): boolean {
-  const volumes = view.volumesNamed(name);
-  const discarded = volumes.flatMap(({ discardedCopyIds }) => discardedCopyIds);
-  return (
-    volumes.some((volume) => volume.home || volume.transfer || currentUsersOf(volume).length > 0) ||
-    copiesOf(view.all("node"), name).some(({ copy }) => !discarded.includes(copy.id))
-  );
 }

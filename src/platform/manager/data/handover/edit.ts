@@ -14,6 +14,7 @@ import { targetOf } from "../../../../model/mounts/managed-paths.ts";
 import { volumePolicyOf } from "../../../../model/mounts/volume-policy.ts";
 import { specName } from "../../../../model/object-name.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
 
 /** A requested change to services, with the specs of the whole stack before and after it. */
 export interface StackEdit extends PlannedImages {
@@ -27,9 +28,32 @@ export interface StackEdit extends PlannedImages {
   readonly isWholeStack: boolean;
 }
 
+/** What a client asks for. `removed` names the services that go away. */
+export interface EditRequest extends Omit<StackEdit, "before" | "after"> {
+  readonly removed?: readonly string[];
+}
+
 /** A volume or host path, together with the service that writes to it. */
 export interface StorageUse extends Storage {
   readonly spec: ServiceSpec;
+}
+
+/** Completes a request with the other services of its stack. `view` must not contain the new specs yet. */
+export function stackEditOf(view: StoreView, { removed = [], ...request }: EditRequest): StackEdit {
+  const { stack, requested } = request;
+  const replaced = new Set([...requested.map(specName), ...removed]);
+  const before = activeSpecsOf(view).filter(
+    (spec) => replaced.has(specName(spec)) || (stack !== "" && stackOfSpec(spec) === stack),
+  );
+  const after = [...requested, ...before.filter((spec) => !replaced.has(specName(spec)))];
+  return { ...request, before, after };
+}
+
+/** Excludes services that are being deleted, or are held back because another service writes to their data. */
+export function activeSpecsOf(view: StoreView): ServiceSpec[] {
+  return [...view.all("service")].flatMap(({ pendingDelete, handover, spec }) =>
+    pendingDelete || handover?.heldBackBy ? [] : (spec ?? []),
+  );
 }
 
 /** The storage that the services write to, excluding caches. */
@@ -59,7 +83,8 @@ export function runSameCommand(a: StorageUse, b: StorageUse): boolean {
 
 /** The service name without the stack prefix. */
 export function shortNameOf(spec: ServiceSpec): string {
-  return specName(spec).slice(stackOfSpec(spec).length + 1);
+  const [name, prefix] = [specName(spec), `${stackOfSpec(spec)}_`];
+  return name.startsWith(prefix) ? name.slice(prefix.length) : name;
 }
 
 /** The storage that the requested services did not write to before. */

@@ -1,29 +1,17 @@
 import { programOf } from "../../../../api/syntax/image-program.ts";
 import { folderLabelsIn } from "../../../../api/syntax/project-files/marks.ts";
-import {
-  anySlot,
-  describeStorage,
-  isNetworkStorage,
-  overlapsAny,
-} from "../../../../api/syntax/storage-path.ts";
+import { anySlot, describeStorage, overlapsAny } from "../../../../api/syntax/storage-path.ts";
 import type { ReleaseStep } from "../../../../gen/skep/ReleaseStep.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
-import { taskStorageSpecOf, writablePathsOf } from "../../../../model/handover/storages.ts";
-import { locationOn } from "../../../../model/host-paths/locations.ts";
 import {
   hasFilesAt,
   pathKindOn,
   reportsHostPaths,
 } from "../../../../model/host-paths/path-reports.ts";
-import { imageVolumesOf, type PlannedImages } from "../../../../model/managed/managed-volumes.ts";
+import { imageVolumesOf } from "../../../../model/managed/managed-volumes.ts";
 import type { DataRecord } from "../../../../model/managed/records.ts";
-import {
-  dataOwnerNamed,
-  dataRecordsOf,
-  isStored,
-  recordedSlotsOf,
-} from "../../../../model/managed/records.ts";
+import { dataOwnerNamed, dataRecordsOf } from "../../../../model/managed/records.ts";
 import {
   managedFilesOf,
   managedFoldersOf,
@@ -33,25 +21,22 @@ import { specName } from "../../../../model/object-name.ts";
 import { hasSucceeded, releasesOf } from "../../../../model/releases.ts";
 import { isGlobal } from "../../../../model/service-mode.ts";
 import { sameServiceSpec } from "../../../../model/specs/same-specs.ts";
-import { constraintsAllow } from "../../../../model/volumes/allowed-nodes.ts";
 import { copiesOn } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { addedStorageUses, type StackEdit, type StorageUse, storageUsesOf } from "./edit.ts";
+import {
+  excludesDataNode,
+  isSameData,
+  locationOf,
+  type SlotEdit,
+  slotEditsOf,
+} from "./slot-edits.ts";
 
 /** How an edit affects the data at one container path. */
 export interface DataChange {
   readonly text: string;
   /** Whether the next task may lose access to that data. */
   readonly isLeftBehind: boolean;
-}
-
-/** One slot of a service before and after an edit. */
-interface SlotEdit extends PlannedImages {
-  /** The previous service. Its id is "" if it was already removed. */
-  readonly old: Service;
-  readonly spec: ServiceSpec;
-  readonly before: readonly DataRecord[];
-  readonly after: readonly DataRecord[];
 }
 
 /**
@@ -155,43 +140,6 @@ function lossesOf(
     );
 }
 
-// Whether both records refer to the same data.
-function isSameData(view: StoreView, before: DataRecord, after: DataRecord): boolean {
-  const [from, to] = [locationOf(view, before), locationOf(view, after, before.folder)];
-  if (from === to) return true;
-  if (before.source !== after.source) return false;
-  // A network share with the same volume name and export path has probably just moved to a new server address.
-  const withoutServer = (path: string) =>
-    isNetworkStorage(path) ? path.replace(/^[^/]*/, ":") : path;
-  const hadNoOtherLocation = from === before.source;
-  return (
-    before.location === after.location ||
-    hadNoOtherLocation ||
-    withoutServer(from) === withoutServer(to)
-  );
-}
-
-/** The real location of the data, as resolved by its home node, or else by the first node that can resolve it. */
-function locationOf(view: StoreView, record: DataRecord, home = record.folder): string {
-  const path = record.location ?? record.source;
-  const nodes = home ? [view.get("node", home.nodeId)] : [...view.all("node")];
-  return nodes.map((node) => locationOn(node, path).path).find((found) => found !== path) ?? path;
-}
-
-/** Whether the mount stays, but the new constraints exclude the node that has the host path's data. */
-function excludesDataNode(
-  view: StoreView,
-  { old, spec, after }: SlotEdit,
-  record: DataRecord,
-): boolean {
-  const node = view.get("node", record.folder?.nodeId ?? "");
-  return (
-    after.some((next) => isSameData(view, record, next)) &&
-    constraintsAllow(old.spec?.task, node) &&
-    !constraintsAllow(spec.task, node)
-  );
-}
-
 function hasAnonymousVolumeAt(view: StoreView, slotEdit: SlotEdit, path: string): boolean {
   const { task } = slotEdit.spec;
   return managedFoldersOf(task, imageVolumesOf(view.all("node"), task, slotEdit) ?? []).includes(
@@ -240,38 +188,6 @@ function predecessorsOf(view: StoreView, edit: StackEdit, spec: ServiceSpec): Se
   const renamed = sameName?.id ? undefined : renamedService(view, edit, spec);
   return [sameName, renamed].flatMap((service) =>
     service && !sameServiceSpec(service.spec, spec) ? service : [],
-  );
-}
-
-function slotEditsOf(
-  view: StoreView,
-  old: Service,
-  spec: ServiceSpec,
-  added: readonly StorageUse[],
-  { imageVolumes }: StackEdit,
-): SlotEdit[] {
-  const sameName = dataOwnerNamed(view, specName(spec));
-  // A volume that is handed over to another service no longer backs this service's image VOLUME.
-  const oldPaths = writablePathsOf(taskStorageSpecOf(old.spec));
-  const handedOver = added.map(({ path }) => path).filter((path) => overlapsAny(path, oldPaths));
-  const yielded = [...(sameName?.handover?.yielded ?? []), ...handedOver];
-  const next = {
-    id: "",
-    ...sameName,
-    spec,
-    imageVolumes,
-    handover: { yielded, awaitedServiceIds: [] },
-  };
-  return [...new Set([old, next].flatMap((service) => recordedSlotsOf(view, service)))].map(
-    (slot) => ({
-      old,
-      spec,
-      imageVolumes,
-      after: dataRecordsOf(view, next, slot),
-      before: dataRecordsOf(view, old, slot).filter(
-        (record) => old.id !== "" || isStored(view, record),
-      ),
-    }),
   );
 }
 

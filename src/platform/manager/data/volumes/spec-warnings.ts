@@ -21,6 +21,14 @@ import { optionWarnings } from "./option-warnings.ts";
 import { pinnedReplicaWarnings, replicaWarnings } from "./replica-warnings.ts";
 import { volumeFor } from "./users.ts";
 
+/** A separate volume that a service gets, with different data than other services see under that name. */
+export interface DuplicateVolume {
+  readonly service: string;
+  readonly name: string;
+  readonly id: string;
+  readonly warning: string;
+}
+
 /** All warnings about the volumes of a service spec. `view` must not contain the new spec yet. */
 export function volumeWarnings(
   view: StoreView,
@@ -34,7 +42,7 @@ export function volumeWarnings(
     ...replicaWarnings(view, service, before),
     ...pinnedReplicaWarnings(view, service, before),
     ...(isSame ? [] : startFirstWarnings(view, service)),
-    ...duplicateVolumeWarnings(view, service),
+    ...duplicateVolumesOf(view, service).map(({ warning }) => warning),
     ...moveWarnings(view, service),
     ...optionWarnings(view, service),
     ...backupWarnings(view, service),
@@ -59,8 +67,8 @@ function startFirstWarnings(view: StoreView, service: VolumeService): string[] {
     );
 }
 
-/** Warns if the service would get a separate volume, with different data than other services see under that name. */
-export function duplicateVolumeWarnings(view: StoreView, service: VolumeService): string[] {
+/** The duplicates that the service would get, and does not have yet. */
+export function duplicateVolumesOf(view: StoreView, service: VolumeService): DuplicateVolume[] {
   const serviceName = nameOf(service);
   return trackedVolumesOf(view, service, taskOfSlot(service, 1)).flatMap(({ name }) => {
     const { id } = volumeFor(view, service, name);
@@ -70,7 +78,8 @@ export function duplicateVolumeWarnings(view: StoreView, service: VolumeService)
     if (!isSeparate || isAlreadyUsed) return [];
     const host = view.get("volume", name)?.home?.hostname;
     const node = host === undefined ? "another service's node" : `node ${host}`;
-    return `volume ${name} is on ${node}, but the constraints of service ${serviceName} exclude that node: the service gets its own volume with different data, listed as ${id}`;
+    const warning = `volume ${name} is on ${node}, but the constraints of service ${serviceName} exclude that node: the service gets its own volume with different data, listed as ${id}`;
+    return { service: serviceName, name, id, warning };
   });
 }
 

@@ -6,7 +6,7 @@ import type { TaskInput } from "../../../../../../src/gen/skep/Task.ts";
 import type { Volume, VolumeInput } from "../../../../../../src/gen/skep/Volume.ts";
 import type { VolumeCopyInput } from "../../../../../../src/gen/skep/VolumeCopy.ts";
 import { originalOf } from "../../../../../../src/platform/manager/data/volumes/empty-duplicate.ts";
-import { jointWarnings } from "../../../../../../src/platform/manager/data/volumes/joint-warnings.ts";
+import { jointDuplicates } from "../../../../../../src/platform/manager/data/volumes/joint-duplicates.ts";
 import { planRemoval } from "../../../../../../src/platform/manager/data/volumes/remove-volumes.ts";
 import { planUsers, volumeFor } from "../../../../../../src/platform/manager/data/volumes/users.ts";
 import {
@@ -190,7 +190,9 @@ table(
 table(
   "services that are deployed together to different nodes",
   ([given, service]: [VolumeInput, Service[]]) =>
-    jointWarnings(stateWithData({ service, volume: [aVolume(given)] }), service),
+    jointDuplicates(stateWithData({ service, volume: [aVolume(given)] }), service).map(
+      ({ warning }) => warning,
+    ),
   {
     "leave the volume to the one at its home": [
       [{}, [on(2), on(1, "web")]],

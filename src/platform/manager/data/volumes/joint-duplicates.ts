@@ -5,26 +5,29 @@ import { constraintsAllow } from "../../../../model/volumes/allowed-nodes.ts";
 import { namedVolumesOf, taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { planManagedVolumes } from "../managed/plan-managed.ts";
-import { duplicateVolumeWarnings } from "./spec-warnings.ts";
+import { type DuplicateVolume, duplicateVolumesOf } from "./spec-warnings.ts";
 import { planUsers } from "./users.ts";
 import { putVolume } from "./volume-reconciler.ts";
 
 /**
- * Warns about services that are deployed together, but whose constraints prevent them from sharing a volume. That only
+ * Finds the services that are deployed together, but whose constraints prevent them from sharing a volume. That only
  * shows once each service is recorded on its volumes. This function does so, so `scratch` must never be committed.
  */
-export function jointWarnings(scratch: Transaction, services: readonly Service[]): string[] {
+export function jointDuplicates(
+  scratch: Transaction,
+  services: readonly Service[],
+): DuplicateVolume[] {
   const users = services
     .map((service) => withManagedVolumes(scratch, service))
     .filter((service) => volumeNamesOf(service).length > 0);
   if (!users.some(({ spec }) => spec?.task?.placement?.constraints.length)) return [];
-  // Services that can run on their volumes' nodes go first, so that the warnings are about the others.
+  // Services that can run on their volumes' nodes go first, so that the others get the duplicates.
   const excluded = users.filter((service) => isExcludedFromHome(scratch, service));
   return [...users.filter((service) => !excluded.includes(service)), ...excluded].flatMap(
     (service) => {
-      const warnings = duplicateVolumeWarnings(scratch, service);
+      const duplicates = duplicateVolumesOf(scratch, service);
       for (const volume of planUsers(scratch, nameOf(service))) putVolume(scratch, volume);
-      return warnings;
+      return duplicates;
     },
   );
 }
