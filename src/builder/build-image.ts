@@ -1,7 +1,8 @@
 import { must } from "../base/assert.ts";
-import { invalidArgument } from "../base/errors.ts";
+import { ClusterError, invalidArgument } from "../base/errors.ts";
 import { familiarTag, parseReference } from "../image/reference.ts";
-import type { KeyedImage } from "../model/images/build-request.ts";
+import type { BuildRequest, KeyedImage } from "../model/images/build-request.ts";
+import { findForeignBuild } from "../model/images/foreign-builds.ts";
 import { imageKey } from "../model/images/image-key.ts";
 import { isSingleDigestKey } from "../model/images/single-digest-key.ts";
 import { type Base, BaseImages, platformOf } from "./bases/base-images.ts";
@@ -80,6 +81,7 @@ async function prepare(baseImages: BaseImages, deps: BuildDeps): Promise<Prepare
     contexts: new Map(Object.entries(request.contexts)),
     async resolveImage(name, platform) {
       const base = await baseImages.find(name, platform);
+      checkBaseIsShared(base, request);
       bases.push(base);
       return base.image;
     },
@@ -116,6 +118,16 @@ async function runAndStore(
     signal.throwIfAborted();
     return (await images.add({ id, layers: tree.layers, tags, digests: [] })).id;
   });
+}
+
+function checkBaseIsShared({ name, image }: Base, { foreignBuilds = [] }: BuildRequest): void {
+  const [named] = name.split("@");
+  const stack = findForeignBuild(foreignBuilds, `${named}@${image.id}`)?.stack;
+  if (stack === undefined) return;
+  throw new ClusterError(
+    "PERMISSION_DENIED",
+    `the image ${name} is a build of stack ${stack}, so using it needs the right "deploy=${stack}"`,
+  );
 }
 
 function checkedTag(text: string): string {

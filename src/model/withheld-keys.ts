@@ -1,11 +1,17 @@
 import { type PrivilegeKey, privilegeLabels } from "../api/syntax/privileges/privilege-labels.ts";
+import { failedPrecondition } from "../base/errors.ts";
 import { fewNames } from "../base/lists.ts";
 import type { Node } from "../gen/skep/Node.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import type { VolumeInfo } from "../gen/skep/VolumeInfo.ts";
+import { specName } from "./object-name.ts";
 import { privilegeFault } from "./privileges/check-privileges.ts";
 import { type Requirement, unmetRequirements } from "./privileges/requirements.ts";
-import { securityNamesOf, withOnlySecurityOption } from "./privileges/security-names.ts";
+import {
+  confinementOf,
+  securityNamesOf,
+  withOnlySecurityOption,
+} from "./privileges/security-names.ts";
 import {
   adminPrivilegeKeys,
   privilegesOf,
@@ -14,6 +20,8 @@ import {
 import { constraintsAllow } from "./volumes/allowed-nodes.ts";
 import { hostnameOf, isDown } from "./volumes/copies.ts";
 import { volumeNameMatchersOf } from "./volumes/task-volumes.ts";
+
+const needsAdmin = "it needs the right admin";
 
 /** A service as specified in a stack file, and the cluster that it is deployed to. */
 export interface Deployment {
@@ -35,7 +43,7 @@ export interface Withheld {
 /**
  * The privilege keys (such as `privileged` or `pid`) that `stack deploy` omits with a warning, because the service
  * could not run with them. Existing stack files may contain these keys from when they were ignored. A key that the
- * deployed service already has is never removed.
+ * deployed service already has is never removed. Throws FAILED_PRECONDITION for an option that would confine the service.
  */
 export function withheldKeys(deployment: Deployment): Withheld[] {
   const deployed = usedPrivilegeKeys(deployment.present?.task?.container);
@@ -71,7 +79,14 @@ function withheldOptions(deployment: Deployment): Withheld[] {
     const alone = { ...task, container: withOnlySecurityOption(container, option) };
     const spec = { ...deployment.spec, task: alone };
     const reason = reasonToWithhold("security_opt", { ...deployment, spec });
-    return reason === undefined ? [] : [{ key: "security_opt", option, reason }];
+    if (reason === undefined) return [];
+    if (confinementOf(alone.container).length === 0)
+      return [{ key: "security_opt", option, reason }];
+    // The deploy itself is refused then, and names the right with the command that grants it.
+    if (reason === needsAdmin) return [];
+    throw failedPrecondition(
+      `service ${specName(spec)} cannot get its security option ${option}: ${reason}; correct that, or remove the option`,
+    );
   });
 }
 
@@ -100,7 +115,7 @@ function reasonToWithhold(key: PrivilegeKey, deployment: Deployment): string | u
     return `${volumeNodeBlocker}, where the service has a volume`;
   const isForbidden = !isAdmin && adminPrivilegeKeys(container).includes(key);
   const isExistingService = Boolean(present);
-  return isForbidden && isExistingService ? "it needs the right admin" : undefined;
+  return isForbidden && isExistingService ? needsAdmin : undefined;
 }
 
 // The nodes that hold the service's volumes. Its tasks stay there even if another node meets more requirements.

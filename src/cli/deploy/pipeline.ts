@@ -8,7 +8,11 @@ import { inGoUnits } from "../../base/duration.ts";
 import { pruneModeOf } from "../../project/load/locate-project.ts";
 import { scopedName } from "../../project/names.ts";
 import type { BuildOverrides } from "../../project/plan/build-flags.ts";
-import { withBuildOverrides, withoutBuilds } from "../../project/plan/build-flags.ts";
+import {
+  inactiveImages,
+  withBuildOverrides,
+  withoutBuilds,
+} from "../../project/plan/build-flags.ts";
 import { checkSameProject } from "../../project/plan/check-project.ts";
 import { chooseServices, targetServices } from "../../project/plan/choose-services.ts";
 import { heldImageLines, withRequestedUpgrades } from "../../project/plan/database-images.ts";
@@ -211,7 +215,13 @@ async function readInputs({ session, flags, project, named, overrides }: DeployC
   };
 }
 
-async function provideImages(
+async function provideImages(context: DeployContext, inputs: DeployInputs): Promise<BuiltStack> {
+  const inactive = inactiveImages(inputs.running, inputs.chosen.model, inputs.buildOptions.whole);
+  const { model, images } = await provideActiveImages(context, inputs);
+  return { model, images: new Map([...inactive, ...images]) };
+}
+
+async function provideActiveImages(
   context: DeployContext,
   { running, chosen, buildOptions }: DeployInputs,
 ): Promise<BuiltStack> {

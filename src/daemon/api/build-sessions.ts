@@ -47,7 +47,15 @@ export function buildSessions(builder: Builder, deps: Deps): BuildSessions {
       // `limitedTo` is the stack of a deploy-only user. `known` lists previously built images.
       const { user = "", limitedTo = "", deploy } = request;
       const known = [...(deploy?.known ?? [])];
-      const build = { nodeId: node.id, query: String(query), user, limitedTo, known };
+      const foreignBuilds = [...(request.foreignBuilds ?? [])];
+      const build = {
+        nodeId: node.id,
+        query: String(query),
+        user,
+        limitedTo,
+        known,
+        foreignBuilds,
+      };
       const stdin = new PassThrough();
       const remote = await manager.platform.exec({ build, stdin, signal });
       return async (socket) => {
@@ -59,14 +67,17 @@ export function buildSessions(builder: Builder, deps: Deps): BuildSessions {
         remote.close();
       };
     },
-    async serveForwarded({ query: text, user, limitedTo, known }, { input, output, signal }) {
+    async serveForwarded(
+      { query: text, user, limitedTo, known, foreignBuilds },
+      { input, output, signal },
+    ) {
       const query = new URLSearchParams(text);
       const stack = query.get("stack") ?? "";
       const deploy = { stack, known, isDryRun: queryFlag(query, "dryRun"), onResult() {} };
       const request = {
         ...readSessionRequest({ query }),
         ...(stack && { deploy }),
-        ...(limitedTo && { limitedTo }),
+        ...(limitedTo && { limitedTo, foreignBuilds }),
         user,
         isSent: true, // forwarded by a manager
       };

@@ -1,6 +1,7 @@
 import type { Duplex, Readable } from "node:stream";
 import { ignoreFileBytesMax } from "../../base/file-selection/dockerignore.ts";
 import type { RequestedFiles } from "../../base/file-selection/match-source.ts";
+import type { ForeignBuild } from "./foreign-builds.ts";
 import type { OfferedFolder } from "./offered-folder.ts";
 import type { RegistryAuth } from "./registry-auth.ts";
 
@@ -33,6 +34,8 @@ export interface BuildRequest {
   readonly deploy?: DeployBuild;
   /** For a deploy-only user: their stack. Such a build gets an isolated cache, and cannot use the host network. */
   readonly limitedTo?: string;
+  /** For such a user: the images that the build must not read. */
+  readonly foreignBuilds?: readonly ForeignBuild[];
 }
 
 /** An image, or a folder that the client offers under the context's name. */

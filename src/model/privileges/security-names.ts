@@ -4,7 +4,7 @@ import {
   privilegeLabels,
 } from "../../api/syntax/privileges/privilege-labels.ts";
 import type { ContainerSpec } from "../../gen/skep/ContainerSpec.ts";
-import type { PrivilegeSource } from "./task-privileges.ts";
+import { type PrivilegeSource, privilegesOf } from "./task-privileges.ts";
 
 const label = privilegeLabels.security_opt;
 const itemsOf = (container: PrivilegeSource) =>
@@ -23,6 +23,35 @@ export function securityNamesOf(container: PrivilegeSource): string[] {
   // Return only known names: the label has not been validated yet, and may be long.
   return ["no-new-privileges", "seccomp", "apparmor", "systempaths"].filter((name) =>
     names.includes(name),
+  );
+}
+
+/** A security option without which a container may do more. */
+export interface Confinement {
+  readonly name: string;
+  /** Whether it is a custom profile, which only administrators may set. */
+  readonly isProfile: boolean;
+}
+
+/** The security options that restrict the container. The others lift a restriction. */
+export function confinementOf(container: PrivilegeSource): Confinement[] {
+  const { noNewPrivileges, seccompMode, apparmorMode } = container?.privileges ?? {};
+  const hasProfile = privilegesOf(container).apparmorProfile !== undefined;
+  return [
+    ...(noNewPrivileges ? [{ name: "no-new-privileges", isProfile: false }] : []),
+    ...(seccompMode === "custom" ? [{ name: "seccomp", isProfile: true }] : []),
+    ...(hasProfile || apparmorMode === "default"
+      ? [{ name: "apparmor", isProfile: hasProfile }]
+      : []),
+  ];
+}
+
+/** The restricting options that an update removes, or replaces with a default. */
+export function droppedConfinement(before: PrivilegeSource, after: PrivilegeSource): Confinement[] {
+  const kept = confinementOf(after);
+  return confinementOf(before).filter(
+    (old) =>
+      !kept.some(({ name, isProfile }) => name === old.name && (isProfile || !old.isProfile)),
   );
 }
 

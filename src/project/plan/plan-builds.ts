@@ -107,7 +107,10 @@ export function planBuilds(
 const invalidSeparators = /[._-]*\.[._-]+|[._-]+\.|_+-[_-]*|-+_[_-]*|___+/g;
 
 /** The service's `image`, or "STACK-SERVICE" as in Compose, without separator sequences that image names forbid. */
-export function imageNameOf(stack: string, { name, fields }: StackService): string {
+export function imageNameOf(
+  stack: string,
+  { name, fields }: Pick<StackService, "name" | "fields">,
+): string {
   const defaultName = `${stack}-${name}`.toLowerCase().replace(invalidSeparators, "-");
   return fields.image ?? defaultName.replace(/[._-]+$/, "");
 }

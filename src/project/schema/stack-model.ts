@@ -44,6 +44,8 @@ export interface UpInfo {
   readonly services: ReadonlyMap<string, UpService>;
   /** The profiles of each inactive service. */
   readonly inactive: ReadonlyMap<string, readonly string[]>;
+  /** The `image` of each inactive service that has a build. It is undefined for the default name. */
+  readonly inactiveBuilds: ReadonlyMap<string, string | undefined>;
   /** All profiles that the files mention. */
   readonly profiles: ReadonlySet<string>;
 }

@@ -67,7 +67,16 @@ export function decodeUpProject(
     ...drafts.flatMap(({ composeOnly }) => composeOnly.profiles ?? []),
     ...[...inactive.values()].flat(),
   ]);
-  return { project: { ...decoded, networks, volumes }, up: { services, inactive, profiles } };
+  const inactiveBuilds = new Map(
+    [...inactive.keys()].flatMap((key) => {
+      const service = child(child(fullTree, "services"), key);
+      return child(service, "build") ? [[key, textOf(child(service, "image"))] as const] : [];
+    }),
+  );
+  return {
+    project: { ...decoded, networks, volumes },
+    up: { services, inactive, inactiveBuilds, profiles },
+  };
 }
 
 /**

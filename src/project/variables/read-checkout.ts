@@ -7,6 +7,7 @@ import { Problems } from "../problems.ts";
 import type { UpContext } from "../semantics/draft.ts";
 import { isDotenvFile, isEnvFile } from "./env-texts.ts";
 import { inferFiles, withInferredValues } from "./migrations/infer-files.ts";
+import { checkOutsidePaths, withLocalPaths } from "./outside-paths.ts";
 import { type LoadedProject, type ProjectSource, publicNames, readInputs } from "./read-inputs.ts";
 import { restoredDotenvs } from "./record-dotenvs.ts";
 import { envFilesToRecord } from "./record-env-files.ts";
@@ -92,7 +93,11 @@ export function readCheckout(
   const context = contextOf(setting);
   const source = { ...checkout, envFiles, readText, otherFiles: previousFiles };
   const allowMissingEnvFiles = storedNames(cluster).length > 0;
-  const reading = readInputs(source, cluster, context, allowMissingEnvFiles);
+  const { project: reading, paths } = withLocalPaths(source, (watched) =>
+    readInputs(watched, cluster, context, allowMissingEnvFiles),
+  );
+  const readAlone = (watched: Checkout) => readInputs(watched, { Stored: {} }, context, true);
+  checkOutsidePaths(checkout, paths, () => withLocalPaths(checkout, readAlone).paths);
   const hasDotenv = !checkout.lacksDotenv || retainedFiles.some(isDotenvFile);
   const ownFiles = { localFiles, retainedFiles, dotenvs: hasDotenv ? envFiles : [] };
   const files = envFilesToRecord(checkout, ownFiles, reading, cluster, findPrevious);

@@ -8,10 +8,16 @@ import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import { noFilters } from "../translate/cluster/list-filters.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { readServiceSpec } from "../translate/services/service-spec.ts";
+import { withPlainErrors } from "./plain-errors.ts";
 
 /** Tells `stack deploy` which privileges of its services this cluster would not grant. */
 export const privilegeRoutes: readonly Route[] = [
-  { method: "POST", pattern: privilegesDryRunPath, handler: listWithheld, cluster: true },
+  {
+    method: "POST",
+    pattern: privilegesDryRunPath,
+    handler: withPlainErrors(listWithheld),
+    cluster: true,
+  },
 ];
 
 async function listWithheld(

@@ -108,6 +108,84 @@ describe("roles with real clients", function () {
     );
   });
 
+  it("keeps a stack's build from other deployers, also as a base image", async () => {
+    writeFileSync(at("Dockerfile"), "FROM shop-app");
+    writeFileSync(at("run.yml"), "services: { a: { image: shop-app, deploy: { replicas: 0 } } }");
+    for (const command of [
+      "skep build -t blog-a -f Dockerfile empty",
+      "skep deploy -f run.yml -p blog",
+    ])
+      assert.match(await sh(ssh, command), /the right "deploy=shop".*exit 1$/s);
+  });
+
+  it("runs a stack's own build for an inactive profile, and not another's with that tag", async () => {
+    const tool = `{ image: tool, profiles: [tools], build: { context: empty, dockerfile_inline: "FROM skep-test\\nRUN echo $COMPOSE_PROJECT_NAME" }, deploy: { replicas: 0 } }`;
+    writeFileSync(
+      at("tools.yml"),
+      `services: { tool: ${tool}, user: { image: tool, deploy: { replicas: 0 } } }`,
+    );
+    const deploy = (stack: string) => `skep deploy -f tools.yml -p ${stack}`;
+    await succeeds(tls("alice"), `${deploy("one")} --profile tools`);
+    assert.match(await sh(tls("alice"), deploy("two")), /has not built the image tool yet/);
+    await succeeds(tls("alice"), `${deploy("two")} --profile tools`);
+    assert.match(await succeeds(tls("alice"), deploy("one")), /No changes/);
+    await succeeds(tls("alice"), "skep stack rm one two");
+  });
+
+  it("lets no deployer drop an administrator's bind mount, or send an administrator's file", async () => {
+    const write = (more: string) =>
+      writeFileSync(
+        at("kept/compose.yaml"),
+        `services: { kept: { image: skep-test, ${more}, deploy: { replicas: 0 } } }`,
+      );
+    const deploy = "skep deploy -f kept/compose.yaml -p shop kept";
+    mkdirSync(at("kept"));
+    write("volumes: [/etc:/host:ro]");
+    await succeeds(tls("alice"), `${deploy} --yes`);
+    write("command: changed");
+    assert.match(await sh(tls("ci"), `${deploy} --yes`), /"admin".* take the mount at \/host away/);
+    write('env_file: ["$SETTINGS"]');
+    await succeeds(tls("ci"), "skep env set --no-deploy -p shop SETTINGS=../key.txt");
+    assert.match(await sh(tls("alice"), deploy), /which is outside the project/);
+    await succeeds(
+      tls("ci"),
+      "skep service rm shop_kept",
+      "skep env unset --no-deploy -p shop SETTINGS",
+    );
+  });
+
+  it("shows a reader no value of a private .env, in output that both CLIs can print", async () => {
+    mkdirSync(at("private"));
+    writeFileSync(
+      at("private/compose.yaml"),
+      `services: { app: { image: skep-test, command: [sh, -c, "sleep 600 # $PW"], stop_signal: SIGKILL, env_file: [.env],
+        labels: { a: $PW }, dns: [127.0.0.1], healthcheck: { test: "echo $PW", interval: 1s }, volumes: ["data:/d"] } }
+volumes: { data: { driver_opts: { type: tmpfs, device: $PW } } }`,
+    );
+    for (const value of ["planted-former", "planted-live"]) {
+      writeFileSync(at("private/.env"), `PW=${value}`);
+      await succeeds(tls("alice"), "skep deploy --yes -f private/compose.yaml -p private");
+    }
+    const container = "$(docker ps -q -f name=private_app)";
+    const commands = ["docker", "skep"].flatMap((cli) =>
+      [
+        ...["service inspect", "service inspect --pretty", "service ps --no-trunc"].map(
+          (verb) => `${verb} private_app`,
+        ),
+        ...[`inspect ${container}`, "volume inspect private_data", "events --since 1h --until 0s"],
+      ].map((command) => `${cli} ${command}`),
+    );
+    const others = [
+      `docker top ${container}`,
+      "docker ps --no-trunc",
+      "skep stack history private 1",
+    ];
+    const seen = await succeeds(tls("bob"), ...commands, ...others);
+    assert.match(seen, /PW=\(hidden\)/);
+    assert.doesNotMatch(seen, /planted/);
+    await succeeds(tls("alice"), "skep stack rm private");
+  });
+
   it("lets a deployer mount the files and folders of a project, but no path of a node", async () => {
     const text = `services: { files: { image: skep-test, command: [sleep, "600"], stop_signal: SIGKILL, volumes: [./big:/big:ro, ./data:/data] } }`;
     const deploy = "skep deploy --resolve-image never -f files.yml -p shop";

@@ -67,9 +67,13 @@ describe("a context that names a cluster", function () {
   it("learns them by TLS, and for a user who may only deploy", async () => {
     const { ip } = manager(1).host;
     await Promise.all(cluster.managers.map((daemon) => startUserSshd(daemon, { port: 2222 })));
-    await laptop.run("skep user add good admin");
     const printed = await laptop.run("skep user add ci --key .ssh/id_ed25519.pub deploy=shop");
     followInvitation(laptop.host.stateDir, printed);
+    await assertRefused(
+      `DOCKER_CERT_PATH=${tls}/good skep -H tcp://${ip}:2376 --tlsverify node ls`,
+      /good is no user of the swarm.*skep user add good RIGHT/s,
+    );
+    await laptop.run("skep user add good admin");
     await laptop.run(`skep context create ci --host ssh://skep-user@${ip}:2222
       cd ${tls}/good; skep context create tls --docker host=tcp://${ip}:2376,ca=ca.pem,cert=cert.pem,key=key.pem`);
     for (const name of ["ci", "tls"]) {

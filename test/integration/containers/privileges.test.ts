@@ -185,6 +185,12 @@ describe("devices and privileges of services", function () {
     const args = ["--resolve-image", "never", "-c", `${folder}/docker.yml`, "s"];
     const { stdout, stderr } = await manager.docker("stack", "deploy", ...args);
     assert.match(stdout + stderr, /takes privileged, devices away from service s_wide/);
+    write("docker.yml", 'version: "3.8"\nservices: { hard: { image: skep-test } }');
+    const refused = await manager.docker("stack", "deploy", ...args);
+    assert.match(refused.stderr, /takes the security option no-new-privileges away/);
+    write("a.yml", "services: { a: { image: skep-test, security_opt: [apparmor=absent] } }");
+    const unconfined = await manager.skep("stack", "deploy", "-c", `${folder}/a.yml`, "a");
+    assert.match(unconfined.stderr, /cannot get its security option apparmor/);
   });
 
   // Effect of container: DeviceRequests[].Driver, DeviceRequests[].Count, DeviceRequests[].DeviceIDs, DeviceRequests[].Capabilities

@@ -2,6 +2,7 @@ import type { Masks } from "../../../api/syntax/variables/mask.ts";
 import { failedPrecondition } from "../../../base/errors.ts";
 import { newId } from "../../../base/ids.ts";
 import { lastOfEach } from "../../../base/lists.ts";
+import type { BuiltImage } from "../../../gen/skep/BuiltImage.ts";
 import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
 import type { Release } from "../../../gen/skep/Release.ts";
 import { judgeFindings, reportFindings } from "../../../manager/control/guarded-update.ts";
@@ -130,6 +131,7 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
     async listBuiltImages({ stack }) {
       await readBarrier();
       const view = store.view();
+      if (stack === "") return { images: buildsOfAllStacks(view, imageInventory) };
       const releases = releasesOf(view, stack);
       const steps = [
         ...releases.filter(hasSucceeded),
@@ -142,11 +144,22 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
         const served = copies.find(({ node }) => canServe(node));
         return served === undefined
           ? []
-          : { key, reference, architecture: served.image.architecture };
+          : { key, reference, architecture: served.image.architecture, tags: [] };
       });
       return { images };
     },
   };
+}
+
+function buildsOfAllStacks(view: StoreView, imageInventory: ClusterImageInventory): BuiltImage[] {
+  const builds = [...view.all("release")].flatMap(({ stack, steps }) =>
+    steps.flatMap(({ buildKey: key, image: reference }) => (key ? { stack, key, reference } : [])),
+  );
+  return lastOfEach(builds, ({ stack, reference }) => `${stack} ${reference}`).map((build) => {
+    const copies = imageInventory.find(view.all("node"), imageKey(build.reference).digest);
+    const tags = new Set(copies.flatMap(({ image }) => image.tags.map(({ name }) => name)));
+    return { ...build, architecture: "", tags: [...tags] };
+  });
 }
 
 // Whether the request may enable encryption on an existing network. This cheap check saves most releases an extra dry

@@ -6,6 +6,7 @@ import type { ClusterApi } from "../../backend/cluster-api.ts";
 import { noFilters } from "../../translate/cluster/list-filters.ts";
 import { type RequiredRight, requiresAdmin } from "../refusal.ts";
 import type { Deployer } from "./deployer.ts";
+import { readForeignBuilds } from "./foreign-builds.ts";
 import { StackNames } from "./stack-names.ts";
 
 /**
@@ -21,7 +22,7 @@ export async function authorizeBuild(
   const names = new StackNames(deployer, specs);
   deployer.require(rightsForBuild(request, deployer, names, specs));
   const [limitedTo = ""] = names.imageOwners(repositoryOf(request.tags[0] ?? ""));
-  return { ...request, limitedTo };
+  return { ...request, limitedTo, foreignBuilds: await readForeignBuilds(cluster, deployer) };
 }
 
 // Tags are cluster-wide, so overwriting another stack's tag would change what that stack runs and builds on.

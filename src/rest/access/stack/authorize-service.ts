@@ -5,6 +5,7 @@ import type { NetworkAttachmentConfig } from "../../../gen/skep/NetworkAttachmen
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { UpdateServiceRequestInput } from "../../../gen/skep/UpdateServiceRequest.ts";
+import { findForeignBuild } from "../../../model/images/foreign-builds.ts";
 import { withStoredLogin } from "../../../model/images/stored-login.ts";
 import { hostNetwork } from "../../../model/networks/host-network.ts";
 import { specName } from "../../../model/object-name.ts";
@@ -21,6 +22,8 @@ import { withDefaults } from "../../translate/services/service-defaults.ts";
 import { serviceSpecJson } from "../../translate/services/service-spec.ts";
 import { requiresAdmin } from "../refusal.ts";
 import type { Annotated, Deployer } from "./deployer.ts";
+import { rightsForDropping } from "./dropped-settings.ts";
+import { readForeignBuilds } from "./foreign-builds.ts";
 import { rightsForService } from "./required-rights.ts";
 import { StackNames } from "./stack-names.ts";
 
@@ -52,6 +55,7 @@ export async function authorizeSpec(
     deployer.require([{ right: `route=${host}`, action: `route ${host} to ${specName(spec)}` }]);
   }
   await authorizeDataPathPort(cluster, deployer, spec);
+  await authorizeImage(cluster, deployer, spec, names);
   if (spec.task === null) return spec;
   const requireAccess = (kind: string, used: Annotated): void => {
     if (deployer.owns(used)) return;
@@ -137,6 +141,7 @@ export async function authorizeUpdate(
     // The outcome of a scaling changes the target, but not the version that the request names.
     return { ...pinned, authorizedTarget: rollbackTo || revisionHistoryOf(service).target };
   }
+  deployer.require(rightsForDropping(current, request.spec));
   const spec = onlyScales(current, request.spec)
     ? request.spec
     : await authorizeSpec(cluster, deployer, request.spec);
@@ -157,6 +162,21 @@ async function findRouteFileSpecs(
   return all
     .map(({ spec }) => spec)
     .filter((spec) => specName(spec).toLowerCase() === name.toLowerCase());
+}
+
+// An image that one of the user's services runs already stays usable, since an administrator may have chosen it.
+async function authorizeImage(
+  cluster: ClusterApi,
+  deployer: Deployer,
+  spec: ServiceSpec,
+  names: StackNames,
+): Promise<void> {
+  const image = spec.task?.container?.image ?? "";
+  if (image === "" || names.runsImage(image)) return;
+  const stack = findForeignBuild(await readForeignBuilds(cluster, deployer), image)?.stack;
+  if (stack === undefined) return;
+  const action = `run an image that the stack ${stack} has built in ${specName(spec)}`;
+  deployer.require([{ right: `deploy=${stack}`, action }]);
 }
 
 // `rightsForService` knows only the default VXLAN port, but a swarm may be configured with another.

@@ -15,6 +15,7 @@ export class StackNames {
   readonly volumes: readonly VolumeInfo[];
   readonly #deployer: Deployer;
   readonly #foreignServices: readonly ServiceSpec[];
+  readonly #ownServices: readonly ServiceSpec[];
   readonly #stacks: readonly string[];
 
   /** `services` and `volumes` must cover the whole cluster. */
@@ -26,6 +27,7 @@ export class StackNames {
     this.volumes = volumes;
     this.#deployer = deployer;
     this.#foreignServices = services.filter((spec) => !deployer.owns(spec));
+    this.#ownServices = services.filter((spec) => deployer.owns(spec));
     this.#stacks = [...new Set([...deployer.listedStacks, ...services.map(stackOf)])];
   }
 
@@ -49,13 +51,19 @@ export class StackNames {
     return this.#foreignServices.some((spec) => specName(spec).toLowerCase() === name);
   }
 
+  /** Whether one of the deployer's services has exactly this image. */
+  runsImage(image: string): boolean {
+    return this.#ownServices.some(({ task }) => task?.container?.image === image);
+  }
+
   /** Whether a service is in a stack of somebody else. */
   isOfOtherStack(service: string): boolean {
     return this.#foreignServices.some((spec) => specName(spec) === service && stackOf(spec) !== "");
   }
 
   /**
-   * Ownership follows the volume's stack label or, without a label, its name. No other stack may declare the volume.
+   * Ownership follows the volume's stack label or, without a label, its name. No other stack may declare the volume, or
+   * be recorded as its owner.
    */
   ownsVolume(mount: Mount, service: ServiceSpec): boolean {
     const pattern = volumeNamePattern(mount, service);
@@ -63,7 +71,8 @@ export class StackNames {
       overlap(pattern, { start: name, isPrefix: false }),
     );
     const declaredOwners = existing.flatMap((volume) => declaredOwnerOf(volume) || []);
-    if (!declaredOwners.every((stack) => this.#deployer.mayDeploy(stack))) return false;
+    const owners = [...declaredOwners, ...existing.flatMap(({ ownerStack }) => ownerStack ?? [])];
+    if (!owners.every((stack) => this.#deployer.mayDeploy(stack))) return false;
     // The label of an external volume is not enough, because its device may be any host directory.
     const isLabelled =
       !pattern.isPrefix &&

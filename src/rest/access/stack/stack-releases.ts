@@ -15,6 +15,7 @@ import { serviceSpecJson } from "../../translate/services/service-spec.ts";
 import { authorizeSpec, onlyScales, readStackNames } from "./authorize-service.ts";
 import { withMarkedKey, withPlainKey } from "./build-keys.ts";
 import type { Deployer } from "./deployer.ts";
+import { rightsForDropping } from "./dropped-settings.ts";
 import { rightsForNetwork, rightsForService } from "./required-rights.ts";
 import type { StackNames } from "./stack-names.ts";
 
@@ -106,6 +107,7 @@ async function authorizeRelease(
     if (spec === null || action === "STEP_KEEP" || action === "STEP_RETRY") continue;
     if (before === null) deployer.require(names.rightsForNewName("service", spec));
     else if (onlyScales(before, spec)) continue;
+    else if (release.rollbackTo === 0) deployer.require(rightsForDropping(before, spec));
     await authorizeSpec(cluster, deployer, withoutOwnObjects(spec, release));
   }
 }

@@ -126,17 +126,17 @@ function rightsForVolumeId(
   return volumes.flatMap((volume) => rightsForVolume(verb, volume, names));
 }
 
-/** Requires the deploy right for the stack that declared the volume, or else for the stack that prefixes its name. */
+/** Requires the deploy right for the volume's recorded owner, or else for the stack that prefixes its name. */
 export function rightsForVolume(
   verb: string,
-  { id, labels }: Pick<VolumeInfo, "id" | "labels">,
+  { id, labels, ownerStack }: Pick<VolumeInfo, "id" | "labels" | "ownerStack">,
   names: StackNames,
 ): RequiredRight[] {
   const action = `${verb} the volume ${id}`;
   // An ID may have the form NAME@SERVICE. The right for the service's stack is then required too.
   const [name = "", ...services] = id.split("@");
-  const declaredOwner = declaredOwnerOf({ labels });
-  const volumeOwners = declaredOwner ? [declaredOwner] : names.owners(name);
+  const recordedOwner = declaredOwnerOf({ labels }) || ownerStack;
+  const volumeOwners = recordedOwner ? [recordedOwner] : names.owners(name);
   const owners = [volumeOwners, ...services.map((service) => names.owners(service))];
   if (owners.some((stacks) => stacks.length === 0)) return [requiresAdmin(action)];
   return owners.flat().map((stack) => ({ right: `deploy=${stack}`, action }));

@@ -12,6 +12,7 @@ import {
   readStackNames,
 } from "./authorize-service.ts";
 import type { Annotated, Deployer } from "./deployer.ts";
+import { rightsForDropping } from "./dropped-settings.ts";
 import { rightsForNetwork } from "./required-rights.ts";
 
 /** The write calls of a deployer. Each looks up its object, authorizes the change, and then applies it by ID. */
@@ -113,6 +114,7 @@ export function stackWrites(cluster: ClusterApi, deployer: Deployer): Partial<Cl
         const existing = services.find(
           (candidate) => specName(candidate.spec) === specName(spec),
         )?.spec;
+        if (existing) deployer.require(rightsForDropping(existing, asFullSpec(spec)));
         if (!existing || !differsOnlyInMode(existing, asFullSpec(spec)))
           await authorizeDryRunSpec(cluster, deployer, asFullSpec(spec));
       }

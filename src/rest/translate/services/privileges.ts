@@ -2,7 +2,9 @@ import { privilegeLabels } from "../../../api/syntax/privileges/privilege-labels
 import type { PrivilegesJson } from "../../../api/wire/privileges.ts";
 import type { Privileges } from "../../../gen/skep/Privileges.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import { droppedConfinement } from "../../../model/privileges/security-names.ts";
 import { usedPrivilegeKeys } from "../../../model/privileges/task-privileges.ts";
+import { HttpError } from "../../http/http-error.ts";
 import type { RestRequest } from "../../http/request.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 import { omitEmpty } from "../fields/omit-empty.ts";
@@ -43,7 +45,8 @@ export function readPrivileges(object: JsonObject | undefined): { privileges?: P
 
 /**
  * Carries the security options over into an update from a client whose API version lacks them. Warns if `docker stack
- * deploy` removes privileges because it cannot read their keys from a compose file.
+ * deploy` removes privileges because it cannot read their keys from a compose file, and throws status 409 if those confine
+ * the service.
  */
 export function preservePrivileges(
   spec: ServiceSpec,
@@ -63,6 +66,12 @@ export function preservePrivileges(
     return !privileges;
   });
   const isDocker = headers["user-agent"]?.startsWith("Docker-Client") === true;
+  const [confining] = isDocker ? droppedConfinement(previous, container) : [];
+  if (confining !== undefined && lost.includes("security_opt"))
+    throw new HttpError(
+      409,
+      `this update takes the security option ${confining.name} away from service ${spec.annotations?.name}; to keep it, use "skep stack deploy"; to remove it, run "skep service update --security-opt-rm ${confining.name} ${spec.annotations?.name}"`,
+    );
   const warning = `this update takes ${lost.join(", ")} away from service ${spec.annotations?.name}: only "skep stack deploy" reads these keys from a compose file`;
   return {
     spec: { ...spec, task: { ...task, container } },

@@ -135,11 +135,15 @@ describe("the keys that a stack is deployed without", () => {
       /^privileged: .*\npid: --userns-remap .* on a$/,
     ],
     [
-      "the profile is not loaded",
-      { spec: confined },
-      /^apparmor: the AppArmor profile web is not loaded on a, b$/,
+      "a deployer asks for a profile",
+      {
+        spec: confined,
+        present: plain,
+        isAdmin: false,
+        nodes: [node("a", { apparmorProfiles: ["web"] })],
+      },
+      /^$/,
     ],
-    ["the service got only the other option", { spec: confined, present: hardened }, /^apparmor: /],
     ["it has the profile already", { spec: confined, present: confined }, /^$/],
   ];
   for (const [name, given, want] of rows) {
@@ -152,6 +156,15 @@ describe("the keys that a stack is deployed without", () => {
       );
     });
   }
+
+  it("is never an option that confines the service", () => {
+    for (const present of [undefined, hardened])
+      assert.throws(
+        () =>
+          withheldKeys({ spec: confined, present, nodes: [node("a")], volumes: [], isAdmin: true }),
+        /cannot get its security option apparmor: the AppArmor profile web is not loaded on a/,
+      );
+  });
 });
 
 describe("a security option that is left out", () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { withMarkedKey, withPlainKey } from "../../../../src/rest/access/stack/build-keys.ts";
 
 describe("the build keys of a deployer", () => {
-  const known = [{ key: "k", reference: "shop-db@sha256:1", architecture: "amd64" }];
+  const known = [{ key: "k", reference: "shop-db@sha256:1", architecture: "amd64", tags: [] }];
   const stored = (buildKey: string, image: string) =>
     withMarkedKey({ buildKey, spec: { task: { container: { image } } } }, known).buildKey;
 
@@ -17,7 +17,7 @@ describe("the build keys of a deployer", () => {
 
   it("match again in a deployer's build", () => {
     const keys = ["k", "deployer:n"].map(
-      (key) => withPlainKey({ key, reference: "", architecture: "" }).key,
+      (key) => withPlainKey({ key, reference: "", architecture: "", tags: [] }).key,
     );
     assert.deepEqual(keys, ["k", "n"]);
   });

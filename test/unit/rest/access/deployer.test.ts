@@ -218,8 +218,8 @@ describe("the deployer of a stack", () => {
   it("may restore a chosen revision only with the rights for its spec", async () => {
     const named = (fields: object) => service({ ...of("shop", "chosen"), ...fields });
     await api.allowed("root", "POST /services/create", named(bind));
-    for (const Env of [["A=1"], ["A=2"]])
-      await api.allowed("ci", await update("shop_chosen"), named(container({ Env })));
+    for (const [user, variable] of Object.entries({ root: "A=1", ci: "A=2" }))
+      await api.allowed(user, await update("shop_chosen"), named(container({ Env: [variable] })));
     const restore = async (number: number) => `${await update("shop_chosen")}&rollback=${number}`;
     assert.equal(await api.missingRight("ci", await restore(1), service()), "admin");
     await api.allowed("ci", await restore(2), service());
@@ -229,7 +229,7 @@ describe("the deployer of a stack", () => {
     );
     assert.deepEqual(
       revisions.map((revision) => `${revision.Author}: ${describeRevision(revision)}`),
-      ["ci: rollback to 2: Env[A]", "ci: Env[A]", "ci: Mounts[/d], Env[A]", "root: created"],
+      ["ci: rollback to 2: Env[A]", "ci: Env[A]", "root: Mounts[/d], Env[A]", "root: created"],
     );
     for (const [user, Env] of Object.entries({ root: "A=1", ci: "A=1", viewer: "A=(hidden)" })) {
       const listed = await api.allowed<RevisionJson[]>(user, "GET /services/shop_chosen/revisions");

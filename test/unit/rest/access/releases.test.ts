@@ -5,6 +5,7 @@ import type { ServiceJson } from "../../../../src/api/wire/service.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
 import { releaseWrites } from "../../../../src/platform/manager/control/release-writes.ts";
 import { releaseReconciler } from "../../../../src/platform/manager/releases/release-reconciler.ts";
+import { completeObject } from "../../../../src/store/object-codecs.ts";
 import { ReconcileLoop } from "../../../../src/store/reconcile-loop.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
@@ -20,6 +21,13 @@ const service = (name: string, container: object = {}, task: object = {}) => ({
   },
 });
 const Mounts = [{ Type: "bind", Source: "/srv", Target: "/d" }];
+const share = {
+  Type: "volume",
+  Source: "shop_share",
+  Target: "/d",
+  VolumeOptions: { DriverConfig: { Options: { type: "nfs", device: ":/a" } } },
+};
+const Profile = btoa('{"defaultAction":"SCMP_ACT_ALLOW"}');
 const file = { Name: "f", UID: "0", GID: "0" };
 const deploy = "POST /stacks/shop/releases";
 
@@ -181,6 +189,59 @@ describe("the releases of a deployer", () => {
     await release("root", stack({ Mounts }, "web:1"));
     for (const image of ["web:2", "web:3"]) await release("ci", stack({}, image));
     assert.equal((await inspect("shop_agent")).Spec.TaskTemplate.ContainerSpec?.Mounts?.length, 1);
+  });
+
+  for (const [name, settings, right] of [
+    ["a bind mount", { Mounts }, "admin"],
+    ["a share", { Mounts: [share] }, "admin"],
+    ["an AppArmor profile", { Labels: { "io.skep.security-opt": "apparmor=web" } }, "admin"],
+    ["a seccomp profile", { Privileges: { Seccomp: { Mode: "custom", Profile } } }, "admin"],
+    ["a privilege", { Labels: { "io.skep.privileged": "true" } }, undefined],
+  ] as const) {
+    it(`${right ? "may not" : "may"} drop ${name} of an administrator`, async () => {
+      await release("root", { Services: [service("shop_web", settings)] });
+      const changed = service("shop_web", { Image: "web:2" });
+      const update = `POST /services/shop_web/update?version=${(await inspect("shop_web")).Version.Index}`;
+      if (right === undefined) return void (await release("ci", { Services: [changed] }));
+      assert.equal(await api.missingRight("ci", deploy, { Services: [changed] }), right);
+      assert.equal(await api.missingRight("ci", update, changed.Spec), right);
+    });
+  }
+
+  it("may not run another stack's build, unless an administrator has chosen it", async () => {
+    const id = `sha256:${"ab".repeat(32)}`;
+    const built = service("bank_web", { Image: `bank-web@${id}` });
+    const Spec = { ...built.Spec, ...of("bank_web", "bank") };
+    await release("root", { Services: [{ Spec, BuildKey: "k" }] }, "POST /stacks/bank/releases");
+    for (const Image of ["bank-web", "bank-web:latest", `bank-web@${id}`, `shop-web@${id}`, id]) {
+      const Services = [{ ...service("shop_web", { Image }), BuildKey: "k" }];
+      assert.equal(await api.missingRight("ci", deploy, { Services }), "deploy=bank", Image);
+    }
+    const using = (Env: string[]) => ({
+      Services: [service("shop_web", { Image: `bank-web@${id}`, Env })],
+    });
+    await release("root", using([]));
+    await release("ci", using(["A=1"]));
+  });
+
+  it("cannot claim a public image as a build", async () => {
+    const Image = `web:1@sha256:${"ab".repeat(32)}`;
+    await release("ci", { Services: [{ ...service("shop_web", { Image }), BuildKey: "k" }] });
+    await api.allowed("eu", "POST /services/create", {
+      ...service("x").Spec,
+      ...of("shop-eu_web", "shop-eu"),
+    });
+  });
+
+  it("may not mount a volume whose recorded owner has no services", async () => {
+    const [id, home] = ["shop_eu_data", { nodeId: "gone", copyId: "c" }];
+    const owner = { stack: "shop_eu", claim: "CLAIM_NAME" } as const;
+    daemon.memory.seed("volume", completeObject("volume", { id, name: id, owner, home }));
+    const Services = [
+      service("shop_web", { Mounts: [{ Type: "volume", Source: id, Target: "/d" }] }),
+    ];
+    assert.equal(await api.missingRight("ci", deploy, { Services }), `volume=${id}`);
+    assert.equal(await api.missingRight("ci", `DELETE /swarm/volumes/${id}`), "deploy=shop_eu");
   });
 
   it("have builds with only their own tags", async () => {

@@ -18,6 +18,7 @@ import {
   inventoryOf,
   isDown,
 } from "../../../../model/volumes/copies.ts";
+import { volumeSubject } from "../../../../model/volumes/owner.ts";
 import { namedVolumesOf, taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
 import { currentUsersOf } from "../../../../model/volumes/tracking.ts";
 import { homeLocationText, unfinishedNote } from "../../../../model/volumes/volume-notes.ts";
@@ -153,6 +154,7 @@ function recordedInfo(view: StoreView, volume: Volume, copies: readonly CopyOnNo
     name,
     policy: volumePolicyOf(labels),
     labels,
+    ...defined({ ownerStack: volumeSubject(volume).stack || undefined }),
     nodeId: home?.nodeId ?? "",
     hostname: home?.hostname ?? "",
     sizeBytes: homeCopy?.copy.sizeBytes ?? 0,
