@@ -24,6 +24,8 @@ export interface SwarmUsersDeps {
 
 /** After this long without a leader, the user list counts as stale. It is longer than a normal election. */
 const leaderlessMaxMs = 5000;
+/** Stands for the users of a swarm among the names on a worker, which is not told them. No user can have this name. */
+const unnamedUsers = "*";
 const retryMs = 60_000;
 const errorLengthMax = 1000;
 /** `changeId` identifies the latest change to the users. It is empty if there has never been one. */
@@ -55,7 +57,7 @@ export class SwarmUsers {
   }
 
   get hasHadUsers(): boolean {
-    return this.#names.size > 0;
+    return this.#names.size > (this.#names.has(unnamedUsers) ? 1 : 0);
   }
 
   known(): KnownUsers {
@@ -76,6 +78,13 @@ export class SwarmUsers {
     };
     store.subscribe(onStoreChange);
     onStoreChange();
+  }
+
+  /** Remembers that the swarm has users, so that this node's API stays closed to unknown names after a restart too. */
+  noteUnnamedUsers(): void {
+    if (this.#names.size > 0) return;
+    this.#names.add(unnamedUsers);
+    void this.#applying.request();
   }
 
   /** Revokes all keys. Called when the node is not a manager. */

@@ -337,6 +337,7 @@ export class NodeRunner {
     this.#refusal.onAccepted(this.#identity.current().role);
     if (this.registered) this.#onRegistered();
     this.#discovery.onSession(message);
+    if (message.hasUsers) this.#deps.users.noteUnnamedUsers();
     // A locked node has no key to request a certificate with.
     if (!this.isLocked) this.#certificate.onSessionMessage(before, message);
   }

@@ -20,6 +20,7 @@ export function baseSessionMessage(
     rootCa: cluster?.rootCa ? cachedTrustBundle(cluster.rootCa) : Buffer.alloc(0),
     logCollector: logCollectorOf(cluster?.spec) ?? null,
     formerRaftIds: formerRaftIds(cluster, nodeId),
+    ...(cluster?.users && { hasUsers: true }),
     ...(upcoming.length === 0 ? {} : { upcomingImages: upcoming }),
   };
 }

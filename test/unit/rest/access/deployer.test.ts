@@ -208,7 +208,7 @@ describe("the deployer of a stack", () => {
     );
     const other = container({ ...bind.TaskTemplate.ContainerSpec, Image: "other" });
     assert.equal(await api.missingRight("ci", await update("shop_x"), service(other)), "admin");
-    await api.allowed("ci", await update("shop_x"), service());
+    await api.allowed("root", await update("shop_x"), service());
     assert.equal(
       await api.missingRight("ci", `${await update("shop_x")}&rollback=previous`, service()),
       "admin",

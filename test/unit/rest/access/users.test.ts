@@ -118,6 +118,20 @@ describe("the users of the swarm at the API", () => {
     for (const name of ["ci", "root", "eve"]) assert.match(await whoAmI(name), /access denied/);
   });
 
+  it("close a worker's API to all certificates, although it knows no names", async () => {
+    namesFile = join(tempFolder("worker"), "names");
+    const worker = openLocal();
+    worker.noteUnnamedUsers();
+    worker.start();
+    await worker.stop();
+    daemon.backend.swarm = { ...daemon.backend.swarm, manager: false };
+    api = new GuardedApi(daemon, "", {
+      readPolicy: undefined,
+      readUsers: () => openLocal().known(),
+    });
+    assert.match(await whoAmI("bob"), /access denied.*start skepd with --access-file/);
+  });
+
   it("leave no rights to a certificate with another name, until it is added", async () => {
     assert.match(await whoAmI("bbo"), /access denied.*skep user add bbo RIGHT/);
     assert.match(await whoAmI("uid=0", { via: "socket" }), /\["admin"\]/);
