@@ -1,12 +1,8 @@
-import { mkdir } from "node:fs/promises";
-import { dirname, join } from "node:path";
 import type { NodeJson } from "../../api/wire/node.ts";
 import { must } from "../../base/assert.ts";
 import { errorMessage } from "../../base/errors.ts";
-import { contextsPath } from "../../client/connection/contexts.ts";
 import { parseAddress } from "../../client/connection/endpoint.ts";
 import type { Session } from "../session.ts";
-import { backup } from "../swarm/swarm-backup.ts";
 import { formatTable } from "../text/table.ts";
 import {
   forEachHost,
@@ -21,6 +17,7 @@ import { aptTimeoutMs, parseHosts, type UpgradeFlags } from "./host-flags.ts";
 import { packageProblem, type TargetBuild } from "./host-problems.ts";
 import { Installer } from "./installer.ts";
 import { choosePackages } from "./packages.ts";
+import { settleUpgradeBackups, writeUpgradeBackup } from "./upgrade-backups.ts";
 import {
   isNodeHealthy,
   nextNode,
@@ -67,9 +64,13 @@ export async function upgradeNodes(
       'No node was changed. To leave a host out or log in differently, name the hosts: "skep node upgrade ssh://USER@HOST …".';
     const { hosts, packages } = await withErrorNote(unchangedNote, check);
     if (hosts.length === 0)
-      return await printNodeStatus(session, `Nothing needs an upgrade to ${target.version}.`);
+      return await finish(
+        session,
+        target.version,
+        `Nothing needs an upgrade to ${target.version}.`,
+      );
     try {
-      await backUp(session);
+      await writeUpgradeBackup(session);
       await forEachHost(session, hosts, ({ remote, info }) =>
         installer.stage(remote, must(packages.get(info.architecture), "the host's package")),
       );
@@ -80,7 +81,7 @@ export async function upgradeNodes(
         "Containers keep running. The same command continues with the nodes that are still old.";
       throw new Error(`${errorMessage(cause)}\n${note}`, { cause });
     }
-    await printNodeStatus(session, `The upgrade to ${target.version} is complete.`);
+    await finish(session, target.version, `The upgrade to ${target.version} is complete.`);
   });
 }
 
@@ -107,14 +108,16 @@ function checkHosts(
   return hosts.filter((host) => needsUpgrade(must(nodeOf(host), "the host's node")));
 }
 
-async function backUp(session: Session): Promise<void> {
-  const folder = join(dirname(contextsPath(process.env)), "backups");
-  await mkdir(folder, { recursive: true, mode: 0o700 });
-  const { ID } = await callWithTimeout(session.client.swarm.inspect);
-  // Such as "20260301T143000Z".
-  const time = new Date(session.now()).toISOString().replace(/[-:]|\.\d+/g, "");
-  const stem = join(folder, `${ID.replace(/\W/g, "").slice(0, 12)}-${time}`);
-  await backup(session, `${stem}.backup`, { keyFile: `${stem}.key` });
+async function finish(session: Session, version: string, summary: string): Promise<void> {
+  await printNodeStatus(session, summary);
+  const nodes = await readNodes(session).catch(() => undefined);
+  const isDone = (node: NodeJson) => isNodeHealthy(node) && nodeVersion(node) === version;
+  // The upgrade has succeeded, so this must not fail the command.
+  await settleUpgradeBackups(session, nodes?.every(isDone) ?? false).catch((error: unknown) =>
+    session.warn(
+      `the upgrade's backup is not deleted: ${errorMessage(error)}; run the command again`,
+    ),
+  );
 }
 
 async function replaceDaemons(

@@ -264,6 +264,7 @@ describe("node add and node upgrade, from the npm package on a laptop without Li
 
     const load = startRequestLoad(`/run/netns/${laptop.name}`, targets.join(" "), 10, 800);
     const stopped = await run(1, "node", "upgrade");
+    assert.equal(readdirSync(home(".skep/backups")).length, 2);
     await on(4, "rm /etc/apt/apt.conf.d/fail");
     const finished = await run(0, "node", "upgrade");
     assertAllAnswered(await load.stop());
@@ -277,7 +278,7 @@ describe("node add and node upgrade, from the npm package on a laptop without Li
     assert.match(stopped, /^10\.77\.0\.4: apt has failed/m);
     assert.deepEqual(finished.match(/\w+ is back with .*/g), [`h4 is back with ${skepVersion}`]);
     assert.deepEqual(await tasks(), before);
-    assert.equal(readdirSync(home(".skep/backups")).length, 4);
+    assert.equal(readdirSync(home(".skep/backups")).length, 0);
     assert.match(await run(0, "node", "upgrade"), /Nothing needs an upgrade/);
   });
 

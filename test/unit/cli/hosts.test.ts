@@ -9,6 +9,7 @@ import { parseHostInfo, type RemoteHostInfo } from "../../../src/cli/hosts/host-
 import { newHostProblem } from "../../../src/cli/hosts/host-problems.ts";
 import { addressWarning, chooseAddress, choosePort } from "../../../src/cli/hosts/plan-nodes.ts";
 import { planSocketGroup } from "../../../src/cli/hosts/socket-group.ts";
+import { upgradeBackupFiles } from "../../../src/cli/hosts/upgrade-backups.ts";
 import { nextNode, orderProblem, sshAddressOf } from "../../../src/cli/hosts/upgrade-order.ts";
 
 const offer = { version: "0.4.0", architectures: ["amd64", "arm64"] };
@@ -278,4 +279,18 @@ describe("the order of node upgrade", () => {
     );
     assert.equal(sshAddressOf(node("a", "worker"), { user: "me" }), "ssh://me@[fd00::1]");
   });
+});
+
+describe("a complete upgrade", () => {
+  for (const [name, isDeleted] of [
+    ["upgrade-abcdefghijkl-20260301T143000Z.backup", true],
+    ["upgrade-abcdefghijkl-20260301T143000Z.key", true],
+    ["upgrade-anotherswarm-20260301T143000Z.key", false],
+    ["abcdefghijkl-20260301T143000Z.key", false],
+    ["upgrade-abcdefghijkl-20260301T143000Z.key.kept", false],
+  ] as const) {
+    it(`${isDeleted ? "deletes" : "keeps"} ${name}`, () => {
+      assert.deepEqual(upgradeBackupFiles([name], "abcdefghijklmnop"), isDeleted ? [name] : []);
+    });
+  }
 });
