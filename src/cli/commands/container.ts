@@ -51,7 +51,7 @@ export function addContainerCommands(program: Command, open: OpenSession): void 
     description: "Run a command in a service, or in a container of this node",
     argument: "<container>",
     async find(session, name, flags) {
-      const service = await serviceInsteadOfContainer(session, name, flags);
+      const service = await serviceInsteadOfContainer(session, name, flags, "change");
       if (service === undefined) return { kind: "containers", id: name };
       return { kind: "tasks", id: await taskIdOf(session, service) };
     },

@@ -6,7 +6,7 @@ import { hasStatus, ignoring } from "../../client/routes/api-error.ts";
 import { invalid, parseLabels } from "../../project/values/values.ts";
 import { checkAllExist } from "../input/check-all-exist.ts";
 import { addInspect } from "../output/inspect.ts";
-import { acceptShortNames } from "../project/short-names.ts";
+import { acceptShortNames, checkFullVolumeNames } from "../project/short-names.ts";
 import { addVolumeCopy } from "../relay/copy.ts";
 import {
   collect,
@@ -169,6 +169,7 @@ function addRemovals(volume: Command, open: OpenSession): void {
       const { cluster, copy, force = false } = options;
       if (copy !== undefined && !cluster)
         throw invalid("--copy", copy, "given together with --cluster");
+      await checkFullVolumeNames(session, names);
       const { volumes, clusterVolumes } = session.client;
       const api = cluster ? clusterVolumes : volumes;
       const exists = async (name: string) =>

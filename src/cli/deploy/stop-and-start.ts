@@ -86,7 +86,7 @@ async function stopOrStart(
   flags: Flags,
 ): Promise<void> {
   const timeoutMs = parseWaitTimeout(flags) / 1e6;
-  const { stack, names } = await stackAndServices(session, words, flags);
+  const { stack, names } = await stackAndServices(session, words, flags, "change");
   const all = (await listStackServices(session, stack)).map(({ Spec }) => Spec.Name);
   const chosen = namesInStack(stack, names.length > 0 ? names : all, all);
   const currentRelease = (await listReleases(session, stack)).find(

@@ -4,7 +4,13 @@ import { scopedName, serviceNameOf } from "../../project/names.ts";
 import type { Session } from "../session.ts";
 import { listReleases } from "../stacks/release-calls.ts";
 import { type ProjectFlags, projectStack, resolveStackName } from "./open-project.ts";
-import { resolveShortName, serviceStacks } from "./short-names.ts";
+import {
+  ambiguousName,
+  choosesProject,
+  type NameUse,
+  resolveShortName,
+  serviceStacks,
+} from "./short-names.ts";
 
 /** The help of an optional argument that names a stack. */
 export const defaultStackHelp = "(default: that of the compose file in this folder)";
@@ -36,6 +42,7 @@ export async function stackAndServices(
   session: Session,
   words: readonly string[],
   flags: ProjectFlags,
+  use: NameUse = "read",
 ): Promise<{ readonly stack: string; readonly names: readonly string[] }> {
   const [first, ...rest] = words;
   if (first === undefined) return { stack: await resolveStackName(first, flags), names: [] };
@@ -49,6 +56,8 @@ export async function stackAndServices(
   }
   const isService = existing.has(serviceNameOf(localStack, first));
   const isOtherStack = !flags.projectName && isStack;
+  if (use === "change" && isService && isStack && first !== localStack && !choosesProject(flags))
+    throw ambiguousName(first, serviceNameOf(localStack, first), localStack);
   return !isService && (first === localStack || isOtherStack)
     ? { stack: first, names: rest }
     : { stack: localStack, names: words };

@@ -8,7 +8,7 @@ import { errnoCode, invalidArgument } from "../../base/errors.ts";
 import { hasReason, isNotFound } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
 import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
-import { fullVolumeNames } from "../project/short-names.ts";
+import { fullVolumeNames, type NameUse } from "../project/short-names.ts";
 import type { OpenSession, Session } from "../session.ts";
 import { parseCopy } from "../volumes/remove-volumes.ts";
 import { CopyProgress } from "./copy-progress.ts";
@@ -72,8 +72,12 @@ async function copy(open: OpenSession, from: string, to: string, flags: CopyFlag
     );
   const session = open();
   const progress = new CopyProgress(flags.quiet ?? false);
-  const statRemote = async ([, name = "", subpath]: string[], copy?: string): Promise<Remote> => {
-    const [volume = name] = await fullVolumeNames(open, [name], flags);
+  const statRemote = async (
+    [, name = "", subpath]: string[],
+    use: NameUse,
+    copy?: string,
+  ): Promise<Remote> => {
+    const [volume = name] = await fullVolumeNames(open, [name], flags, use);
     const request = volumeRequester(session, volume, { node: flags.node, copy });
     const inVolume = posix.resolve(`/${subpath}`);
     const stats = (await json(request("stat", inVolume)).catch(async (error: unknown) => {
@@ -87,8 +91,8 @@ async function copy(open: OpenSession, from: string, to: string, flags: CopyFlag
     return { ...toEndpoint(`${volume}:/${subpath}`, stats?.IsFolder), inVolume, request };
   };
   const [source, target] = [
-    sourceMatch && (await statRemote(sourceMatch, copyId)),
-    targetMatch && (await statRemote(targetMatch)),
+    sourceMatch && (await statRemote(sourceMatch, "read", copyId)),
+    targetMatch && (await statRemote(targetMatch, "change")),
   ];
   if (source && target) await copyAcross(source, target, progress);
   else if (source) await copyOut(source, to, progress);

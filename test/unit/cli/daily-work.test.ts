@@ -7,7 +7,7 @@ import type { LogLineJson } from "../../../src/api/wire/log-line.ts";
 import { startOrder } from "../../../src/cli/deploy/stop-and-start.ts";
 import { SeenLines } from "../../../src/cli/logs/seen-lines.ts";
 import { sortedByTime } from "../../../src/cli/logs/sort-lines.ts";
-import { resolveShortName } from "../../../src/cli/project/short-names.ts";
+import { resolveShortName, shadowedName } from "../../../src/cli/project/short-names.ts";
 import { goesInside } from "../../../src/cli/relay/copy.ts";
 import { CopyProgress } from "../../../src/cli/relay/copy-progress.ts";
 import { parsePorts } from "../../../src/cli/relay/forward.ts";
@@ -30,6 +30,18 @@ describe("short names", () => {
   ] as const) {
     it(`take ${name}${isExplicit ? " with -p" : ""} for ${want}`, () => {
       assert.equal(resolveShortName(name, { stack: "shop", isExplicit }, existing), want);
+    });
+  }
+
+  for (const [name, isExplicit, want] of [
+    ["db", false, "shop_db"],
+    ["db", true, undefined],
+    ["shop_db", false, undefined],
+    ["web", false, undefined],
+    ["shop_eu_web", false, undefined],
+  ] as const) {
+    it(`find ${name}${isExplicit ? " with -p" : ""} ${want ? "ambiguous" : "clear"}`, () => {
+      assert.equal(shadowedName(name, { stack: "shop", isExplicit }, existing), want);
     });
   }
 });
