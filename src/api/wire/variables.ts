@@ -106,7 +106,7 @@ export interface InputsJson extends ProjectInputsJson {
   readonly Changed: readonly string[];
   /** The imports to persist when the release succeeds. */
   readonly NextImports?: ImportsJson | undefined;
-  /** For a stack that began with `--expires` or `--env-from`: "isolated" if it had both, or else "plain". */
+  /** Set for a stack that began with `--expires` or `--env-from`. "isolated" and "plain" mean the same. */
   readonly Preview?: string | undefined;
   /** If not 0, the request is a delta against this release, which must be the current one. */
   readonly BasedOn: number;

@@ -91,7 +91,7 @@ export async function loadProject(
     deployedSpecs: services.map(({ Spec }) => Spec),
     nodes,
   };
-  const preview = await openPreview(session, project, flags, values);
+  const preview = openPreview(session, project, flags, values);
   const checkout = checkoutOf(project, preview.isWithheld);
   const reading = readCheckout(
     checkout,

@@ -2,15 +2,12 @@ import { existsSync } from "node:fs";
 import { basename, relative, resolve } from "node:path";
 import { readLifetimeMs } from "../../api/syntax/lifetime.ts";
 import type { StackValuesJson } from "../../api/wire/variables.ts";
-import { checkoutName } from "../../client/connection/client-name.ts";
-import { isSender, senderOfRelease } from "../../project/checkout/checkout.ts";
 import { isBuildOutput, isToolLeftover } from "../../project/checkout/generated-files.ts";
 import { findGitRoot, loadGitIgnored } from "../../project/checkout/git-ignored.ts";
 import { parentsOf } from "../../project/checkout/merge-entries.ts";
 import { isBelow, isWithin, projectRelativePath } from "../../project/schema/project-paths.ts";
 import { invalid } from "../../project/values/values.ts";
 import type { Session } from "../session.ts";
-import { listExpiries } from "../stacks/expiries.ts";
 import type { Project } from "./open-project.ts";
 
 /** The maximum number of warnings about withheld files. */
@@ -24,11 +21,11 @@ export interface PreviewFlags {
 }
 
 /**
- * Isolates a preview (a stack deployed with `--expires` or `--env-from`) from private files that belong to the
- * checkout's other stacks.
+ * Isolates a preview (a stack deployed with `--expires` or `--env-from`) from the checkout's private files, which
+ * may belong to another stack.
  */
 export interface Preview {
-  /** "isolated" if the first deploy had both flags, else "plain". Undefined for an ordinary stack. */
+  /** The mark that releases record. Undefined for an ordinary stack. */
   readonly kind: string | undefined;
   /** Whether the deploy must treat this absolute path as missing. Warns once per path. */
   readonly isWithheld: (path: string) => boolean;
@@ -41,28 +38,22 @@ function previewKindOf(
 ): string | undefined {
   if (values?.Release) return values.Inputs?.Preview;
   const hasExpiry = expires !== undefined && readLifetimeMs(expires) !== 0;
-  if (hasExpiry && envFrom) return "isolated";
-  return hasExpiry || envFrom ? "plain" : undefined;
+  return hasExpiry || envFrom ? "isolated" : undefined;
 }
 
-export async function openPreview(
+export function openPreview(
   session: Session,
   { stack, folder }: Project,
   flags: PreviewFlags,
   values: StackValuesJson | undefined,
-): Promise<Preview> {
+): Preview {
   const kind = previewKindOf(flags, values);
   const allowedPaths = (flags.withFile ?? []).map((path) => {
     if (path !== "" && existsSync(resolve(folder, path))) return resolve(folder, path);
     throw invalid("--with-file", path, "a file or folder, relative to the compose file");
   });
-  const unrestricted = { kind, isWithheld: () => false };
-  // A CI job starts from a clean clone, so any untracked files were created for this deploy.
-  if (kind === undefined || process.env["CI"]) return unrestricted;
+  if (kind === undefined) return { kind, isWithheld: () => false };
   const repoRoot = findGitRoot(folder) ?? folder;
-  // A plain preview is restricted only if this checkout's private files may belong to a permanent stack.
-  if (kind !== "isolated" && !(await deploysPermanentStack(session, stack, repoRoot)))
-    return unrestricted;
   const envFiles = [
     ...(flags.envFile ?? []),
     ...(process.env["COMPOSE_ENV_FILES"]?.split(",").filter(Boolean) ?? []),
@@ -107,26 +98,5 @@ function isGenerated(path: string, isIgnored: (path: string) => boolean): boolea
     (ancestor) =>
       isIgnored(ancestor) &&
       (isBuildOutput(basename(ancestor)) || isToolLeftover(basename(ancestor))),
-  );
-}
-
-// Whether this checkout has deployed another stack that does not expire.
-async function deploysPermanentStack(
-  session: Session,
-  stack: string,
-  repoRoot: string,
-): Promise<boolean> {
-  const [releases, expiries] = await Promise.all([
-    session.client.releases.listAll(),
-    listExpiries(session),
-  ]);
-  const temporaryStacks = [stack, ...expiries.map(({ Stack }) => Stack)];
-  const checkout = { name: checkoutName(repoRoot), repoRoot };
-  return releases.some(
-    ({ Stack, Place }) =>
-      !temporaryStacks.includes(Stack) &&
-      [senderOfRelease(Place), ...Object.values(Place?.Checkout?.Senders ?? {})].some((sender) =>
-        isSender(checkout, sender),
-      ),
   );
 }

@@ -7,6 +7,7 @@ import { runCommand, tryCommand } from "../../../src/base/command.ts";
 import { getJson, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { binaries, projectRoot } from "../../support/cluster/test-daemon.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
+import { until } from "../../support/until.ts";
 
 const compose = (top: string) => `
 name: shop
@@ -201,6 +202,39 @@ describe("deploys from several checkouts", function () {
     assert.match(await deploy(), /keeps \.\/www\/other.sql.*No changes/s);
     await site.skep("rollback");
     assert.equal(await served(), "kwodt/src/dump.sql\n");
+  });
+
+  it("gives a preview in CI neither an ignored file nor production's volume", async () => {
+    const wiki = new DeployProject(cluster.first, "wiki", {
+      "compose.yaml": `services:
+  app: { image: skep-test, environment: ["PW=\${PW:-none}"], volumes: [pages:/pages], deploy: { replicas: 0 } }
+volumes: { pages: { external: true } }`,
+      ...{ ".env": "PW=live", ".gitignore": ".env" },
+    });
+    await sh(wiki, `git init -q; ${commit}`);
+    await wiki.skep("volume create pages");
+    await wiki.skep("deploy --resolve-image never");
+    const line = `CI=true ${binaries.skep} -H unix://${cluster.first.socket} deploy --resolve-image never -p wiki-pr --expires 1h`;
+    await assert.rejects(sh(wiki, line), /write to volume pages, which stack wiki uses/);
+    await sh(wiki, `${line} --accept share:pages`);
+    assert.match(await wiki.skep("service inspect wiki-pr_app"), /"PW=none"/);
+  });
+
+  it("refuses to change a name that the project and an object outside it both have", async () => {
+    await ann.skep("service create -d --name app --replicas 0 --no-resolve-image skep-test");
+    assert.match(await ann.skep("service rm app", 1), /app is ambiguous.*write shop_app/);
+    await runCommand(
+      binaries.skep,
+      ["-H", `unix://${cluster.first.socket}`, "service", "rm", "app"],
+      { cwd: "/" },
+    );
+    assert.match(await ann.skep("service inspect app"), /"Name": "shop_app"/);
+    await ann.skep("volume create data");
+    await until("the cluster lists the volume", 60_000, async () =>
+      /^data$/m.test(await ann.skep("volume ls --cluster -q")),
+    );
+    for (const line of ["rm data", "rm --cluster data", "restore data", "cp compose.yaml data:/"])
+      assert.match(await ann.skep(`volume ${line}`, 1), /data is ambiguous.*write shop_data/);
   });
 
   it("refuses a commit whose revert was deployed first, although that changed nothing", async () => {

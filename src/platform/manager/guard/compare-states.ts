@@ -6,6 +6,7 @@ import type { Finding } from "./finding.ts";
 import type { GuardedState } from "./guarded-state.ts";
 import { withLabelAnswers } from "./label-answers.ts";
 import { portFindings } from "./port-findings.ts";
+import { shareFindings } from "./share-findings.ts";
 import { siteFindings } from "./site-findings.ts";
 
 /** What the guard knows about a write, besides the states before and after it. */
@@ -37,6 +38,7 @@ export function compareStates(
       ? []
       : portFindings(before.publishing, after.publishing, () => view.all("node"))),
     ...adminFindings(before.users, after.users),
+    ...(isRollback ? [] : shareFindings(view, before.previewUses, after.previewUses)),
   ];
   return withLabelAnswers(findings, before.answers, isRollback ? [] : after.answers, nowMs);
 }

@@ -13,6 +13,7 @@ import type { StoreView } from "../../../store/store-view.ts";
 import { isCertificateSecret } from "../certificates/user-certificates.ts";
 import { planOwners, writeKindIn } from "../routes/protections/plan-owners.ts";
 import { type RouteOwner, routeOwners } from "../routes/protections/route-owners.ts";
+import { type PreviewUse, previewUsesOf } from "./share-findings.ts";
 
 /** A snapshot of the state that the change guard compares before and after a write, to detect harmful changes. */
 export interface GuardedState {
@@ -22,6 +23,7 @@ export interface GuardedState {
   readonly users: readonly User[];
   /** The specs that publish a port without an address. */
   readonly publishing: readonly ServiceSpec[];
+  readonly previewUses: readonly PreviewUse[];
   readonly answers: readonly LabelledService[];
 }
 
@@ -49,6 +51,7 @@ export function guardedState(view: StoreView, planned: PlannedSpecs = new Map())
     ),
     users: view.cluster()?.users?.users ?? [],
     publishing: publishingSpecs(view, planned),
+    previewUses: previewUsesOf(view, planned),
     answers: labelledServices(view, planned),
   };
 }

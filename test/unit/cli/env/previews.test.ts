@@ -24,9 +24,11 @@ describe("a preview", () => {
   for (const [flags, place, value] of [
     ["--expires 1d --env-from tests", "production's checkout", "none"],
     ["--expires 1d --env-from tests", "another checkout", "none"],
-    ["--expires 1d --env-from tests", "CI", "hunter1"],
+    ["--expires 1d --env-from tests", "CI", "none"],
+    ["--expires 1d", "CI", "none"],
+    ["--expires 1d --with-file .env", "CI", "hunter1"],
     ["--expires 1d", "production's checkout", "none"],
-    ["--expires 1d", "another checkout", "hunter1"],
+    ["--expires 1d", "another checkout", "none"],
     ["--env-from tests", "production's checkout", "none"],
     ["--env-from tests --with-file .env", "production's checkout", "hunter1"],
     ["--env-from shop", "production's checkout", "hunter1"],
@@ -44,6 +46,54 @@ describe("a preview", () => {
     const flags = checkout(`${compose}\nnetworks: { default: { name: backend } }`);
     await shop.skep(`deploy ${flags}`);
     assert.match(await shop.skep(`deploy ${flags} -p pr --expires 1d`), /\+ network pr_default/);
+  });
+
+  const mounting = (mount: string, rest = "") =>
+    checkout(`services: { web: { ${idle}, volumes: ["${mount}"] } }
+volumes: { files: { external: true }, own: {} }\n${rest}`);
+
+  for (const [production, preview, name] of [
+    ["files:/d", "files:/d", "share:files"],
+    ["files:/d:ro", "files:/d", "share:files"],
+    ["files:/d", "files:/d:ro", ""],
+    ["own:/d", "own:/d", ""],
+    ["own:/d", "files:/d", ""],
+  ] as const) {
+    it(`with ${preview} beside production's ${production} needs ${name || "no answer"}`, async () => {
+      await shop.skep(`deploy ${mounting(production)}`);
+      const deploy = `deploy ${mounting(preview)} -p pr --expires 1d`;
+      if (name) {
+        assert.match(
+          await shop.skep(deploy, 1),
+          new RegExp(`stack shop uses.*--accept ${name}`, "s"),
+        );
+        assert.equal(shop.container("pr_web"), undefined);
+      }
+      await shop.skep(name ? `${deploy} --accept ${name}` : deploy);
+      assert.match(await shop.skep(deploy), /No changes/);
+    });
+  }
+
+  it("shares with other previews, and takes an answer from the compose file", async () => {
+    await shop.skep(`deploy ${mounting("files:/d")} -p pr1 --expires 1d`);
+    await shop.skep(`deploy ${mounting("files:/d")} -p pr2 --expires 1d`);
+    const answered = mounting("files:/d", "x-skep-accept: [share:files]");
+    await shop.skep(`deploy ${answered}`);
+    for (const stack of ["pr3", "pr4"])
+      await shop.skep(`deploy ${answered} -p ${stack} --expires 1d`);
+  });
+
+  it("gets no secret or volume of production through an update either", async () => {
+    await shop.skep(`secret create key ${fileIn(ann, ".gitignore")}`);
+    await shop.skep(`deploy ${mounting("files:/d")}`);
+    await shop.skep("service update -d --secret-add key shop_web");
+    await shop.skep(`deploy ${mounting("own:/d")} -p pr --env-from tests`);
+    assert.match(
+      await shop.skep("service update -d --secret-add key pr_web", 1),
+      /read secret key/,
+    );
+    const mount = "--mount-add source=files,target=/f";
+    assert.match(await shop.skep(`service update -d ${mount} pr_web`, 1), /share:files/);
   });
 
   it("is refused with a file that does not exist", async () => {
