@@ -1,5 +1,6 @@
-import { lstatSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { lstatSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
+import { makeFolderDurably, writeFileAtomic } from "../../base/atomic-file.ts";
 import { errnoCode } from "../../base/errors.ts";
 import { tryJson } from "../../base/json-field.ts";
 import { cacheFolderName } from "../../project/checkout/generated-files.ts";
@@ -34,13 +35,13 @@ export class SentFiles {
   }
 
   /** Never throws. Without the record, as in a read-only checkout, the cluster keeps the files and deploys say so. */
-  save(): void {
+  async save(): Promise<void> {
     if ([...this.#added].every((path) => this.#recorded.has(path))) return;
     const paths = [...new Set([...this.#added, ...this.#recorded])].slice(0, pathsMax);
     try {
-      mkdirSync(join(this.#folder, cacheFolderName), { recursive: true });
-      writeFileSync(join(this.#folder, cacheFolderName, ".gitignore"), "*\n");
-      writeFileSync(this.#file, JSON.stringify(paths));
+      await makeFolderDurably(join(this.#folder, cacheFolderName));
+      await writeFileAtomic(join(this.#folder, cacheFolderName, ".gitignore"), "*\n");
+      await writeFileAtomic(this.#file, JSON.stringify(paths));
     } catch (error) {
       if (errnoCode(error) === undefined) throw error;
     }

@@ -152,7 +152,7 @@ async function runSteps(context: DeployContext): Promise<void> {
   const planned = await planRelease(context, inputs, built);
   const guard = undoGuard(checkoutDeploy, built.model);
   const created = await submitRelease(session, stack, planned.request, flags, { guard });
-  if (!flags.dryRun) checkoutDeploy.sentFiles?.save();
+  if (!flags.dryRun) await checkoutDeploy.sentFiles?.save();
   await awaitOutcome(context, created, planned, built);
 }
 
