@@ -67,6 +67,7 @@ export function provenLossesOf(view: StoreView, edit: StackEdit, spec: ServiceSp
       const paths = directory ?? { before: record.path, after: record.path };
       const loss = lossAt(view, slotEdit, record, paths);
       if (!loss || continuesOtherService(view, edit, slotEdit, loss)) return [];
+      if (isCopiedByOwner(view, edit, spec, loss)) return [];
       // A database that has run has written its directory, even where nodes cannot see that.
       const isProven = directory
         ? contentsOf(view, loss.lost) !== "none"
@@ -167,6 +168,25 @@ function continuesOtherService(
     .filter((other) => stackOfSpec(other.spec) === edit.stack)
     .flatMap((other) => dataRecordsOf(view, other, lost.slot))
     .some(({ path, source }) => path === next?.path && source === next.source);
+}
+
+// With `volumes_from`, the anonymous volume is another service's, which copies it into the volume that both get.
+function isCopiedByOwner(
+  view: StoreView,
+  { after, imageVolumes }: StackEdit,
+  spec: ServiceSpec,
+  { lost, next }: DataLoss,
+): boolean {
+  return after
+    .filter((other) => other !== spec)
+    .flatMap((other) =>
+      dataRecordsOf(
+        view,
+        { id: "", ...dataOwnerNamed(view, specName(other)), spec: other, imageVolumes },
+        1,
+      ),
+    )
+    .some(({ source, copyFrom }) => copyFrom?.name === lost.source && source === next?.source);
 }
 
 function isOtherLoss(

@@ -302,6 +302,11 @@ table(
       [dbOn("new")],
       holding(anonymousOf("db", pgData)),
     ],
+    "for another service's anonymous volume that is copied into a shared mount": [
+      [app([]), service("web", [anonymousOf("app", "/data").name])],
+      [app(["new"]), service("web", ["new"])],
+      holding(anonymousOf("app", "/data")),
+    ],
     "for an anonymous volume that has only the image's files": [
       [app([])],
       [service("web", [])],
