@@ -20,7 +20,7 @@ const bytesPerMs = 25_000;
 export async function timeUploads(node: TestDaemon, outside: TestHost): Promise<number[]> {
   const flags = [
     "--name=sink",
-    "--route=sink.test:8000",
+    "--route=sink.test:8000,http2=on",
     ...siteMounts(join(outside.stateDir, "shared")),
   ];
   await skep(node, "service", "create", "-d", ...flags, "skep-site:1");

@@ -20,7 +20,7 @@ const checked = { healthcheck: { test: ["CMD", "/bin/true"] } };
 /** Each is a stack with one service, and goes from the first mode of `versions-main.ts` to the second. */
 const sites: Record<string, readonly [string, string, object?]> = {
   hang: ["200", "hang", checked],
-  close: ["200", "close", checked],
+  close: ["200", "close", { ...checked, routes: ["close.test:80,http=serve,http2=on"] }],
   quiet: ["200", "500", checked],
   unvisited: ["200", "500"],
   renamed: ["200", "500"],

@@ -65,7 +65,7 @@ describe("mistyped routes", function () {
 
   it("refuse a variable that makes a route invalid", async () => {
     shop.write(files(`["\${SITE:-staging.test}:80"]`));
-    await shop.skep(deploy);
+    await shop.skep(`${deploy} --accept login:staging.test`);
     assert.match(await shop.skep("env set SITE=https://b.test", 1), /x-routes\[0\]/);
     assert.equal(await routesOf(shop), "staging.test:80");
   });
@@ -87,7 +87,7 @@ describe("mistyped routes", function () {
     old.write(files('["old.test:80,login=staff"]'));
     await old.skep(deploy);
     await old.skep("env set COLOUR=green");
-    assert.match(await old.skep("stack rollback old --to 1"), /loses the protection of login/);
+    await old.skep("stack rollback old --to 1 --accept login:old.test");
     assert.equal(await routesOf(old), "old.test:80");
   });
 });

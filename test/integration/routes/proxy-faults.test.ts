@@ -20,7 +20,7 @@ import { outerAddress, startOuterProxy } from "./proxy-faults/outer-proxy.ts";
 const waitMs = 60_000;
 const protocols = ["--http1.1", "--http2"];
 const routes =
-  "a.test:8000;one.test:8000,http2=off;localhost:8000,http=serve;h2.test:9000,protocol=h2c;inner.test:8000,allow=127.0.0.7;outer.test:8000,allow=127.0.0.2";
+  "a.test:8000,http2=on;one.test:8000,http2=off;default.test:8000;localhost:8000,http=serve,http2=on;h2.test:9000,protocol=h2c;inner.test:8000,allow=127.0.0.7;outer.test:8000,allow=127.0.0.2";
 const manySubnets = Array.from({ length: 120 }, (_, index) => `2001:db8:${index + 1}::/48`);
 const settings = {
   trustedProxies: [...manySubnets, `${outerAddress}/32`, "127.0.0.3/32"],
@@ -84,7 +84,7 @@ describe("the proxy's configuration", function () {
     describe(`in HAProxy ${version}`, () => {
       before(async () => {
         proxy = await startPlainProxy(host(), { version, routes, settings });
-        await proxy.change(`${routes};late.test:8001;*.one.test:8000,http2=off`);
+        await proxy.change(`${routes};late.test:8001,http2=on;*.one.test:8000,http2=off`);
       });
       after(() => proxy?.stop());
 
@@ -174,9 +174,10 @@ function checkConnections(version: string): void {
     assert.equal(task.runs, 2);
   });
 
-  it("shows that an answer has broken off; by HTTP/2 only from 3.0 on", async () => {
+  it("shows that an answer has broken off; with http2=on only from 3.0 on", async () => {
     for (const request of [
       ["--http1.1", "https://a.test/break"],
+      ["--http2", "https://default.test/break"],
       ["--http2", "https://one.test/break"],
       ["--http2", "https://late.one.test/break"],
       ...(version === "2.6" ? [] : [["--http2", "https://a.test/break"]]),
@@ -186,17 +187,15 @@ function checkConnections(version: string): void {
     }
   });
 
-  if (version !== "2.6") {
-    it("answers 502 to a large upload whose task closes without reading it", async () => {
-      writeFileSync(join(folder, "huge"), Buffer.alloc(20_000_000));
-      const flags = ["-HExpect:", "--data-binary", `@${join(folder, "huge")}`];
-      for (const protocol of protocols) {
-        task.runs = 0;
-        const { status } = await curl(afterGet(protocol, "https://a.test/unread", ...flags));
-        assert.deepEqual([status, task.runs], [502, 1], protocol);
-      }
-    });
-  }
+  it("answers 502 to a large upload whose task closes without reading it", async () => {
+    writeFileSync(join(folder, "huge"), Buffer.alloc(20_000_000));
+    const flags = ["-HExpect:", "--data-binary", `@${join(folder, "huge")}`];
+    for (const protocol of protocols) {
+      task.runs = 0;
+      const { status } = await curl(afterGet(protocol, "https://default.test/unread", ...flags));
+      assert.deepEqual([status, task.runs], [502, 1], protocol);
+    }
+  });
 
   it("passes a POST to itself at most once, and counts it once for its task", async () => {
     await sendHaproxyCommand(proxy.socketPath, "clear counters all");

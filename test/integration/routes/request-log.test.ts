@@ -24,9 +24,10 @@ import { until } from "../../support/until.ts";
 const waitMs = 30_000;
 const longPath = "/long".repeat(20);
 const routes = [
-  ...["a.test", "h2.test", "busy.test", "busy.test/quiet", "whole.test", `*.w.test${longPath}`].map(
+  ...["a.test", "busy.test", "busy.test/quiet", "whole.test", `*.w.test${longPath}`].map(
     (name) => `${name}:8000`,
   ),
+  "h2.test:8000,http2=on",
   "hang.test:8000,slow=200ms",
   "guard.test:8000,deny=192.0.2.9,rate=2/h",
 ]

@@ -17,7 +17,7 @@ const extras = {
   maintenance: [{ host: "closed.test", page: html, allowed: ["2001:db8::/32"] }],
 };
 const routes =
-  "a.test,redirect=b.test;a.test/x,strip,login=staff,hsts,redirect=b.test;dead.test:1,error-page=page;closed.test:1,hsts=preload;open.test:1";
+  "a.test,redirect=b.test,http2=on;a.test/x,strip,login=staff,hsts,redirect=b.test;dead.test:1,error-page=page,http2=on;closed.test:1,hsts=preload,http2=on;open.test:1";
 
 for (const version of haproxyVersions) {
   describe(`the options of routes on HAProxy ${version}`, function () {

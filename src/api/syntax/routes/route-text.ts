@@ -131,7 +131,7 @@ export function routeOptions(route: RouteSpec): string[] {
     ...[
       route.rate && `rate=${route.rate.requests}/${unitOf(route.rate.seconds)}`,
       route.compresses && "compress",
-      route.refusesHttp2 && "http2=off",
+      route.refusesHttp2 !== undefined && `http2=${route.refusesHttp2 ? "off" : "on"}`,
       route.redirectTo && `redirect=${route.redirectTo}`,
       route.stripsPrefix && "strip",
       route.slowMs && `slow=${slowThresholdText(route.slowMs)}`,

@@ -140,8 +140,8 @@ export function certificateFile(host: string): string {
   return `${keyOfText(host)}.pem`;
 }
 
-export function certificateLine({ id, refusesHttp2 }: SiteCertificate): string {
-  return `${certificateFile(id)}${refusesHttp2 ? " [alpn http/1.1]" : ""} ${id}`;
+export function certificateLine({ id, alpn }: SiteCertificate): string {
+  return `${certificateFile(id)}${alpn ? ` [alpn ${alpn}]` : ""} ${id}`;
 }
 
 /** Joins chain and key without empty lines, which would terminate the payload of a runtime command. */

@@ -1,4 +1,5 @@
 import type { ProxyAssignment } from "../../../../gen/skep/ProxyAssignment.ts";
+import type { Route } from "../../../../gen/skep/Route.ts";
 import type { AssignmentSet } from "../../../../worker/agent/assignment-set.ts";
 import { planHead } from "./config.ts";
 import type { ListeningSocket } from "./frontends.ts";
@@ -34,8 +35,16 @@ export function planProxyConfig(
   const hasTls = sockets.some(({ port }) => port === 443);
   const certificates = new Map<string, SiteCertificate>(hasTls ? set.certificate : []);
   for (const { route } of sites.routes) {
-    const certificate = route.refusesHttp2 && certificates.get(route.host);
-    if (certificate) certificates.set(route.host, { ...certificate, refusesHttp2: true });
+    const [certificate, alpn] = [certificates.get(route.host), alpnOf(route)];
+    // One route with "http2=off" decides for the whole host.
+    if (certificate && alpn && certificate.alpn !== "http/1.1")
+      certificates.set(route.host, { ...certificate, alpn });
   }
   return { head, sites, certificates };
+}
+
+function alpnOf({ refusesHttp2, isHttp2 }: Route): SiteCertificate["alpn"] {
+  if (refusesHttp2) return "http/1.1";
+  // Clients of gRPC cannot fall back to HTTP/1.1.
+  return refusesHttp2 === false || isHttp2 ? "h2,http/1.1" : undefined;
 }

@@ -66,7 +66,11 @@ export function frontendLines(settings: FrontendSettings): string[] {
 
 function frontend(scheme: Scheme, settings: FrontendSettings): string[] {
   const { sockets, proxyProtocolFrom, acmeThumbprint, hasGuards, hasAccessLogs } = settings;
-  const tls = scheme === "https" ? " ssl crt-list certificates alpn h2,http/1.1" : "";
+  // SOCKET_KIND is "fd", except during config validation, which inherits no sockets.
+  const binds = (options: string) =>
+    sockets
+      .filter((socket) => socket.port === portOf[scheme])
+      .map(({ fd }) => `  bind "$\{SOCKET_KIND}@${fd}"${options}`);
   const hasTrust = settings.trustedProxies.length > 0;
   const fastPathLookup = (clientScheme: Scheme) =>
     `set-var(txn.backend) req.fhdr(host),map_str(${clientScheme}.map)`;
@@ -90,10 +94,7 @@ function frontend(scheme: Scheme, settings: FrontendSettings): string[] {
   ];
   return [
     `frontend ${scheme}`,
-    // SOCKET_KIND is "fd", except during config validation, which inherits no sockets.
-    ...sockets
-      .filter((socket) => socket.port === portOf[scheme])
-      .map(({ fd }) => `  bind "$\{SOCKET_KIND}@${fd}"${tls}`),
+    ...(scheme === "https" ? tlsBindLines(binds) : binds("")),
     `  bind abns@skep-${scheme} accept-proxy`,
     ...(proxyProtocolFrom.length === 0
       ? []
@@ -119,6 +120,18 @@ function frontend(scheme: Scheme, settings: FrontendSettings): string[] {
     "  http-reuse never",
     "  option http-server-close",
     `  server current abns@skep-${scheme} send-proxy-v2`,
+  ];
+}
+
+/** Before 3.0, HAProxy's HTTP/2 hides truncated responses and makes clients repeat uploads (decision 0103). */
+function tlsBindLines(binds: (options: string) => string[]): string[] {
+  const offering = (protocols: string) => binds(` ssl crt-list certificates alpn ${protocols}`);
+  return [
+    ".if version_atleast(3.0)",
+    ...offering("h2,http/1.1"),
+    ".else",
+    ...offering("http/1.1"),
+    ".endif",
   ];
 }
 

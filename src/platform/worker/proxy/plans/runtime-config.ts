@@ -41,8 +41,8 @@ export interface LoadedBackend extends Backend {
 }
 
 export interface SiteCertificate extends CertificateAssignment {
-  /** The handshake for its host offers only HTTP/1.1. */
-  readonly refusesHttp2?: true;
+  /** The protocols that the handshake for its host offers, if its routes choose them. */
+  readonly alpn?: "http/1.1" | "h2,http/1.1";
 }
 
 /** Everything that runtime commands can change in HAProxy without a reload. */
@@ -77,10 +77,10 @@ export function nextRuntimeConfig(
   sites: Sites,
   certificates: RuntimeConfig["certificates"],
 ): RuntimeConfig | undefined {
-  for (const [host, { refusesHttp2 }] of certificates) {
+  for (const [host, { alpn }] of certificates) {
     // Changing ALPN at runtime would briefly leave the host without a certificate.
     const loaded = before.certificates.get(host);
-    if (loaded !== undefined && loaded.refusesHttp2 !== refusesHttp2) return undefined;
+    if (loaded !== undefined && loaded.alpn !== alpn) return undefined;
   }
   const backends = new Map<string, LoadedBackend>();
   const unassigned = new Map(sites.backends);

@@ -106,6 +106,10 @@ const strips = (...paths: string[]) => ({
 table("the files of a proxy", ([name, given]: [string, Given]) => wanted(given).files.get(name), {
   "list denied subnets": [["denied.map", denying], /^a.test\|/],
   "list a certificate": [["certificates", {}], /\.pem a.test\n$/],
+  "offer HTTP/2 with every HAProxy to clients of gRPC": [
+    ["certificates", { routes: [{ isHttp2: true }] }],
+    /\.pem \[alpn h2,http\/1.1\] a.test\n$/,
+  ],
   "offer only HTTP/1.1 on request": [["certificates", http1], /\.pem \[alpn http\/1.1\] a.test\n$/],
   "list no certificate without port 443": [
     ["certificates", { ...http1, port: 80 }],
