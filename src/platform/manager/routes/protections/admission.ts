@@ -15,7 +15,7 @@ import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { accessLosses } from "./access-losses.ts";
 import { keepProtections } from "./keep-protections.ts";
 import { planOwners, writeKindIn } from "./plan-owners.ts";
-import { recordInheritance } from "./record-inheritance.ts";
+import { recordInheritance, sharingHostWith } from "./record-inheritance.ts";
 import { ownerOfSpec, type RouteOwner, routeOwners } from "./route-owners.ts";
 import { sitesInEffect } from "./sites-in-effect.ts";
 
@@ -49,7 +49,7 @@ function recordWrite(
   { stored, series }: PriorServiceState,
 ): AdmissionRecord {
   if (spec === null || (!isRouted(spec) && !isRouted(stored?.spec))) return {};
-  const announced = ownersAfterRelease(tx, spec);
+  const announced = ownersAfterRelease(tx, spec, stored?.spec);
   const served = series ? routesThatWouldOpen(tx, spec, series) : sitesInEffect(announced);
   return recordInheritance(tx, spec, stored, {
     stateOf: ({ route }) => (served.has(routeName(route)) ? "REMOVED_SERVED" : "REMOVED_INHERITED"),
@@ -71,8 +71,9 @@ function routesThatWouldOpen(view: StoreView, spec: ServiceSpec, series: WriteSe
   return new Set(losses.map(({ address }) => routeName(address)));
 }
 
-function ownersAfterRelease(view: StoreView, written: ServiceSpec): RouteOwner[] {
+function ownersAfterRelease(view: StoreView, written: ServiceSpec, replaced: ServiceSpec | null | undefined): RouteOwner[] {
   const [release] = releasesOf(view, stackOfSpec(written));
   const steps = release?.state === "RELEASE_DEPLOYING" ? release.steps : [];
-  return steps.map(({ spec }) => ({ ...ownerOfSpec(spec), inherits: true, removed: [] }));
+  const specs = steps.map(({ spec }) => spec).filter(sharingHostWith(written, replaced));
+  return specs.map((spec) => ({ ...ownerOfSpec(spec), inherits: true, removed: [] }));
 }

@@ -37,8 +37,10 @@ export function recordInheritance(
 ): AdmissionRecord {
   if (!isRouted(spec) && !isRouted(stored?.spec)) return {};
   const [name, stack] = [specName(spec ?? stored?.spec), stackOfSpec(spec ?? stored?.spec)];
+  const sharesHost = sharingHostWith(spec, stored?.spec);
   const services = routedServices(tx, new Set([name])).filter(
-    (service) => stackOfSpec(service.spec) === stack || nameOf(service) === name,
+    (service) =>
+      nameOf(service) === name || (stackOfSpec(service.spec) === stack && sharesHost(service.spec)),
   );
   const before = services.map(routeOwner);
   const undone = routesBeforeUndoneRelease(tx, stack);
@@ -71,6 +73,14 @@ export function recordInheritance(
     removed: removedOf(name) ?? [],
   };
   return { inheritance, warnings };
+}
+
+/** Nothing is inherited between hosts, so the write of a service concerns only the specs that pass this test. */
+export function sharingHostWith(...specs: (ServiceSpec | null | undefined)[]) {
+  const hostsOf = (spec: ServiceSpec | null | undefined) =>
+    routesOf(spec?.annotations?.labels).map(({ host }) => host);
+  const hosts = new Set(specs.flatMap(hostsOf));
+  return (spec: ServiceSpec | null) => hostsOf(spec).some((host) => hosts.has(host));
 }
 
 function lastFormerRevisionOf(stored: Service | undefined, isUndo: boolean): number {

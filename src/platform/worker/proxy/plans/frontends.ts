@@ -127,11 +127,11 @@ function frontend(scheme: Scheme, settings: FrontendSettings): string[] {
 function tlsBindLines(binds: (options: string) => string[]): string[] {
   const offering = (protocols: string) => binds(` ssl crt-list certificates alpn ${protocols}`);
   return [
-    ".if version_atleast(3.0)",
+    "  .if version_atleast(3.0)",
     ...offering("h2,http/1.1"),
-    ".else",
+    "  .else",
     ...offering("http/1.1"),
-    ".endif",
+    "  .endif",
   ];
 }
 
