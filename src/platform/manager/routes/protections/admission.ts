@@ -71,7 +71,11 @@ function routesThatWouldOpen(view: StoreView, spec: ServiceSpec, series: WriteSe
   return new Set(losses.map(({ address }) => routeName(address)));
 }
 
-function ownersAfterRelease(view: StoreView, written: ServiceSpec, replaced: ServiceSpec | null | undefined): RouteOwner[] {
+function ownersAfterRelease(
+  view: StoreView,
+  written: ServiceSpec,
+  replaced: ServiceSpec | null | undefined,
+): RouteOwner[] {
   const [release] = releasesOf(view, stackOfSpec(written));
   const steps = release?.state === "RELEASE_DEPLOYING" ? release.steps : [];
   const specs = steps.map(({ spec }) => spec).filter(sharingHostWith(written, replaced));
