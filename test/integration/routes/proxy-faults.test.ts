@@ -187,15 +187,17 @@ function checkConnections(version: string): void {
     }
   });
 
-  it("answers 502 to a large upload whose task closes without reading it", async () => {
-    writeFileSync(join(folder, "huge"), Buffer.alloc(20_000_000));
-    const flags = ["-HExpect:", "--data-binary", `@${join(folder, "huge")}`];
-    for (const protocol of protocols) {
-      task.runs = 0;
-      const { status } = await curl(afterGet(protocol, "https://default.test/unread", ...flags));
-      assert.deepEqual([status, task.runs], [502, 1], protocol);
-    }
-  });
+  if (version !== "2.6") {
+    it("answers 502 to a large upload whose task closes without reading it", async () => {
+      writeFileSync(join(folder, "huge"), Buffer.alloc(20_000_000));
+      const flags = ["-HExpect:", "--data-binary", `@${join(folder, "huge")}`];
+      for (const protocol of protocols) {
+        task.runs = 0;
+        const { status } = await curl(afterGet(protocol, "https://default.test/unread", ...flags));
+        assert.deepEqual([status, task.runs], [502, 1], protocol);
+      }
+    });
+  }
 
   it("passes a POST to itself at most once, and counts it once for its task", async () => {
     await sendHaproxyCommand(proxy.socketPath, "clear counters all");

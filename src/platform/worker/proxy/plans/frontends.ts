@@ -123,7 +123,7 @@ function frontend(scheme: Scheme, settings: FrontendSettings): string[] {
   ];
 }
 
-/** Before 3.0, HAProxy's HTTP/2 hides truncated responses and makes clients repeat uploads (decision 0103). */
+/** Before 3.0, HAProxy's HTTP/2 makes a truncated response look complete (decision 0103). */
 function tlsBindLines(binds: (options: string) => string[]): string[] {
   const offering = (protocols: string) => binds(` ssl crt-list certificates alpn ${protocols}`);
   return [
