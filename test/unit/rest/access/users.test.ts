@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import { parsePublicKey } from "../../../../src/api/syntax/users/public-keys.ts";
@@ -121,8 +122,9 @@ describe("the users of the swarm at the API", () => {
   it("close a worker's API to all certificates, although it knows no names", async () => {
     namesFile = join(tempFolder("worker"), "names");
     const worker = openLocal();
-    worker.noteUnnamedUsers();
     worker.start();
+    worker.noteUnnamedUsers();
+    await until("the saved names", 10_000, async () => existsSync(namesFile));
     await worker.stop();
     daemon.backend.swarm = { ...daemon.backend.swarm, manager: false };
     api = new GuardedApi(daemon, "", {
