@@ -301,7 +301,7 @@ describe("the console's service page, terminal and stack editor", function () {
   it("deploys a harmful change only once its finding is accepted", async () => {
     const editor = page.getByLabel("YAML");
     const routed = (options: string) =>
-      `services:\n  api:\n    image: skep-test\n    command: sleep 600\n    stop_signal: SIGKILL\n    x-routes: ["shop.test:80${options}"]\n`;
+      `services:\n  api:\n    image: skep-script:1\n    command: httpd -f -p 80 -h /\n    stop_signal: SIGKILL\n    x-routes: ["shop.test:80${options}"]\n`;
     await editor.fill(routed(",allow=10.0.0.0/8"));
     await button("Preview").click();
     await see("Dry run");
