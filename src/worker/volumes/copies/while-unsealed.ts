@@ -7,7 +7,7 @@ import type { Copies } from "./copies.ts";
  * because the written data would be left behind in the old copy.
  */
 export async function whileUnsealed(
-  copies: Pick<Copies, "activeCopy" | "hold" | "onChange">,
+  copies: Pick<Copies, "activeCopy" | "hold" | "onChange" | "refresh">,
   names: readonly string[],
   { write, interrupt }: { readonly write: () => Promise<void>; readonly interrupt: () => void },
 ): Promise<void> {
@@ -22,6 +22,8 @@ export async function whileUnsealed(
   const releases = ids.map((id) => copies.hold(id, { writes: true }));
   try {
     await write();
+    // The release below then reports the files, so that a deploy which follows does not take a volume for empty.
+    await copies.refresh(names);
   } catch (error) {
     if (sealed === undefined) throw error;
   } finally {
