@@ -5,6 +5,7 @@ import { lastOfEach } from "../../../base/lists.ts";
 import type { BuiltImage } from "../../../gen/skep/BuiltImage.ts";
 import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
 import type { Release } from "../../../gen/skep/Release.ts";
+import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
 import { judgeFindings, reportFindings } from "../../../manager/control/guarded-update.ts";
 import type { ControlMethods } from "../../../manager/control/methods.ts";
 import { preflightTunnel } from "../../../manager/encryption/tunnel-preflight.ts";
@@ -14,6 +15,7 @@ import { specName } from "../../../model/object-name.ts";
 import { hasSucceeded, isReleaseInProgress, releasesOf } from "../../../model/releases.ts";
 import type { StoreView, Transaction } from "../../../store/store-view.ts";
 import { compareStates } from "../guard/compare-states.ts";
+import { dataFindings } from "../guard/data-findings.ts";
 import { guardedState, plannedByRelease } from "../guard/guarded-state.ts";
 import { sourceFindings } from "../guard/source-findings.ts";
 import { ClusterImageInventory, canServe } from "../images/image-inventory.ts";
@@ -63,15 +65,19 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
       const acceptGuarded = (tx: Transaction) => {
         const before = guardedState(tx);
         const ofSources = sourceFindings(tx, request);
-        const { dataFindings = [], ...response } = accept(tx);
+        const { duplicateVolumes, ...response } = accept(tx);
         // An empty `basis` means that this is a retry of a request that already created its release.
         if (response.basis === "" || request.guard === "GUARD_SKIP") return response;
         // Even without a new release, the labels of a secret may have changed.
         const steps = response.isUnchanged ? [] : (response.release?.steps ?? []);
+        // A rollback is the way back, whatever data it returns to.
+        const ofData = request.isRollback
+          ? []
+          : dataFindings(tx, editOf(steps, request), duplicateVolumes);
         const findings = compareStates(tx, before, guardedState(tx, plannedByRelease(steps)), {
           nowMs: clock.now(),
           isRollback: request.isRollback,
-          findings: response.isUnchanged ? [] : [...ofSources, ...dataFindings],
+          findings: response.isUnchanged ? [] : [...ofSources, ...ofData],
         });
         const report = request.isDryRun ? reportFindings : judgeFindings;
         return { ...response, ...report(findings, request) };
@@ -160,6 +166,16 @@ function buildsOfAllStacks(view: StoreView, imageInventory: ClusterImageInventor
     const tags = new Set(copies.flatMap(({ image }) => image.tags.map(({ name }) => name)));
     return { ...build, architecture: "", tags: [...tags] };
   });
+}
+
+function editOf(steps: readonly ReleaseStep[], { imageVolumes }: CreateReleaseRequest) {
+  const changing = steps.filter(({ action }) => action !== "STEP_KEEP");
+  return {
+    requested: changing.flatMap(({ spec }) => spec ?? []),
+    removed: changing.flatMap(({ name, spec }) => (spec ? [] : name)),
+    isWholeStack: true,
+    imageVolumes,
+  };
 }
 
 // Whether the request may enable encryption on an existing network. This cheap check saves most releases an extra dry

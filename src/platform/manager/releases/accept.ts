@@ -23,8 +23,7 @@ import type { StoreView, Transaction } from "../../../store/store-view.ts";
 import { checkStackEdit } from "../data/handover/check-edit.ts";
 import { withRenewals } from "../data/managed/renewals.ts";
 import { withSharedFiles } from "../data/managed/shared-files.ts";
-import { dataFindings } from "../guard/data-findings.ts";
-import type { Finding } from "../guard/finding.ts";
+import type { DuplicateVolume } from "../data/volumes/spec-warnings.ts";
 import { admitExpiry } from "../stacks/expiry/admit.ts";
 import { withCurrentContent } from "../stacks/variables/based-request.ts";
 import { withEarlierInputs } from "../stacks/variables/earlier-inputs.ts";
@@ -66,7 +65,7 @@ export function acceptRelease(
   tx: Transaction,
   rawRequest: CreateReleaseRequest,
   context: AcceptContext,
-): CreateReleaseResponse & { readonly dataFindings?: readonly Finding[] } {
+): CreateReleaseResponse & { readonly duplicateVolumes?: readonly DuplicateVolume[] } {
   const { stack } = rawRequest;
   const releases = releasesOf(tx, stack);
   const serving = releases.find(hasSucceeded);
@@ -210,12 +209,6 @@ export function acceptRelease(
   assertRelease(tx, stored);
   tx.create("release", stored);
   pruneReleases(tx, stack);
-  const edit = {
-    requested: specs,
-    removed,
-    isWholeStack: true,
-    imageVolumes: request.imageVolumes,
-  };
   return {
     ...response,
     release,
@@ -223,8 +216,7 @@ export function acceptRelease(
     dataChanges: {
       texts: [...dataCheck.changes, ...duplicateVolumes.map(({ warning }) => warning)],
     },
-    // A rollback is the way back, whatever data it returns to.
-    dataFindings: request.isRollback ? [] : dataFindings(tx, edit, duplicateVolumes),
+    duplicateVolumes,
   };
 }
 

@@ -161,7 +161,7 @@ describe("a stack with an expiry", () => {
         const container = { image: "web:1", mounts: how === "unmounted" ? [] : [mount] };
         const web = step("web", "web:1", { replicated: { replicas: 0 }, task: { container } });
         if (how.endsWith("Docker")) await cluster.control.createService({ spec: web.spec ?? null });
-        else await cluster.deploy({ services: [web] });
+        else await cluster.deploy({ services: [web], answers: { names: ["data:web"] } });
       }
       await removed();
       await cluster.run(5);
