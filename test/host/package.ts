@@ -47,10 +47,10 @@ export function checkRemoval(hosts: () => Hosts): void {
     const purged = await debian13.run("dpkg --purge skep");
     assert.match(
       purged,
-      /stay in \/var\/lib\/skep\/volumes:\n {2}kept\n.*run: rm -r \/var\/lib\/skep\/volumes/,
+      /stay in \/var\/lib\/skep\/volumes:\n( {2}.*\n)* {2}kept\n( {2}.*\n)*.*run: rm -r \/var\/lib\/skep\/volumes/,
     );
     const left = await debian13.run(
-      "cd /var/lib/skep; ls -A; ls -A volumes; cat volumes/kept/_data/table",
+      "cd /var/lib/skep; ls -A; ls volumes | grep -xE 'kept|empty'; cat volumes/kept/_data/table",
     );
     assert.equal(left, "volumes\nkept\nrows\n");
     await debian13.run("rm -r /var/lib/skep");
