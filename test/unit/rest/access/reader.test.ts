@@ -3,6 +3,7 @@ import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import type { ConfigJson } from "../../../../src/api/wire/config.ts";
 import type { ServiceJson } from "../../../../src/api/wire/service.ts";
 import { must } from "../../../../src/base/assert.ts";
+import { exportStack } from "../../../../src/project/export/export-stack.ts";
 import { levelOf } from "../../../../src/rest/access/route-levels.ts";
 import { allRoutes } from "../../../../src/rest/routes/all-routes.ts";
 import { completeObject } from "../../../../src/store/object-codecs.ts";
@@ -152,6 +153,16 @@ describe("the right to read", () => {
         spec?.TaskTemplate.ContainerSpec?.Env?.toSorted(),
         ["KEY", "LITERAL", "PIN", "URL"].map((name) => `${name}=(hidden)`),
       );
+  });
+
+  it("is enough for the compose file that the console shows", async () => {
+    const list = (kind: string) => api.allowed<never[]>("bob", `GET /${kind}`);
+    const [services, networks] = [await list("services"), await list("networks")];
+    const [secrets, configs] = [await list("secrets"), await list("configs")];
+    const text = exportStack("shop", { services, networks, secrets, configs });
+    assert.match(text, /LITERAL.*\(hidden\)/);
+    assert.match(text, /post.start/);
+    assert.doesNotMatch(text, /planted/);
   });
 
   it("gives nothing that can be written back", async () => {
