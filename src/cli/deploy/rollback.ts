@@ -3,7 +3,6 @@ import type { ReleaseJson } from "../../api/wire/release.ts";
 import { isReleaseInProgress } from "../../api/wire/release.ts";
 import { invalid } from "../../project/values/values.ts";
 import { Interrupted } from "../exit-code.ts";
-import { withRollbackAnswers } from "../guard/guarded-writes.ts";
 import { resolveStackName, withProjectFlags } from "../project/open-project.ts";
 import { defaultStackHelp } from "../project/stack-and-services.ts";
 import { warnOfObsoleteTasks } from "../rollout/unconfirmed-stops.ts";
@@ -48,7 +47,7 @@ export function addRollback(parent: Command, open: OpenSession): void {
       .option("--keep-changes", "keep rotated secrets, and what was changed by hand")
       .option("--allow-downgrade", "also return databases to their earlier images"),
   ).action((name: string | undefined, flags: RollbackFlags) =>
-    rollback(diffSession(open(), flags), name, withRollbackAnswers(flags)),
+    rollback(diffSession(open(), flags), name, flags),
   );
 }
 

@@ -57,12 +57,6 @@ export function afterReview(
   return accepting([...accept, ...findings.map(nameOf), ...noticeKinds.map((kind) => `${kind}:*`)]);
 }
 
-/** The leader keeps the protections of sites in a rollback without asking, so it must know all answers in advance. */
-export function withRollbackAnswers<Flags extends ChangeGuardFlags>(flags: Flags): Flags {
-  const acceptsAll = chooseAction({ flags, canAsk: false, effect: "harm" }) === "warn";
-  return acceptsAll ? { ...flags, accept: [everyFinding] } : flags;
-}
-
 /** Request options for writes that nobody has reviewed. Their accepted findings come back as warnings. */
 export function withoutReview(session: Session, flags: ChangeGuardFlags): RequestExtras {
   const acceptsAll = chooseAction({ flags, canAsk: false, effect: "harm" }) === "warn";

@@ -6,7 +6,7 @@ import { invalidArgument } from "../../base/errors.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
 import { withChangeGuardFlags } from "../guard/choose-action.ts";
-import { guardedWrite, withRollbackAnswers } from "../guard/guarded-writes.ts";
+import { guardedWrite } from "../guard/guarded-writes.ts";
 import { redactDiff, type ValueFlags, withValueFlag } from "../output/redact-values.ts";
 import { waitForService } from "../rollout/wait.ts";
 import type { OpenSession, Session } from "../session.ts";
@@ -49,7 +49,7 @@ export async function rollbackService(
   const summary = target && (await summaryOf(session, service, target, flags));
   const { Warnings } = await guardedWrite(
     session,
-    withRollbackAnswers(flags),
+    flags,
     (extras) =>
       session.client.services.update(service.ID, service.Spec, {
         ...extras,

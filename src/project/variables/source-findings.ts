@@ -62,7 +62,7 @@ function findingOf(stack: string, first: ReportedChange, all: readonly ReportedC
     return {
       kind: "values",
       name: valuesName(ownFile),
-      text: `changes ${list} with this checkout's private ${ownFile}, which the stack has not had; ${keepAdvice}`,
+      text: `changes ${list} with this checkout's private ${ownFile}, which supplies none of the running values; ${keepAdvice}`,
     };
   const command = `\`skep env set -p ${stack} ${name}\``;
   const advice = {
