@@ -40,6 +40,20 @@ describe("the commands of a team in the simulator", function () {
     );
   });
 
+  it("do harm only with an answer that names it, and are refused for nothing else", async () => {
+    const outcomes = ["harmless", "refused", "answered"];
+    await simulate(
+      ["--answers", "--seeds", "24"],
+      [
+        ...["skep", "console", "docker"].flatMap((client) =>
+          outcomes.map((text) => `${client}: ${text}`),
+        ),
+        ...["login:", "allow:", "data:", "file:", "commit:", "values:"],
+        ...["key has stayed", "label has stayed", "rollback", "service rollback"],
+      ],
+    );
+  });
+
   it("avoid the known faults of partial changes", async () => {
     await simulate(["--example", "all"], ["partial deploy"]);
   });

@@ -16,6 +16,7 @@ import { HostClock } from "../world/sim-clock.ts";
 import { Timeline } from "../world/sim-timeline.ts";
 import { builtImages } from "./stand-ins/builder.ts";
 import { heads } from "./stand-ins/git.ts";
+import { consoleTime } from "./stand-ins/session-of.ts";
 import { startWorker } from "./worker.ts";
 
 const timeMaxMs = 3_600_000;
@@ -64,6 +65,7 @@ export class SimGround implements Ground {
   constructor(folder: string) {
     this.#folder = folder;
     builtImages.clear();
+    consoleTime.now = () => this.clock.now();
     // A command that has waited for long polls less often, which saves CPU time.
     commandTime.sleep = (ms) =>
       this.sleep(Math.max(ms, (this.clock.now() - this.#commandStartMs) / 3));
@@ -108,9 +110,10 @@ export class SimGround implements Ground {
     this.#commits.push(files);
   }
 
-  async pull(user: User): Promise<void> {
-    heads.set(this.folderOf(user), this.#commits.length - 1);
-    writeFiles(this.folderOf(user), this.#commits.at(-1) ?? {});
+  /** Checks out a commit, by default the newest. */
+  async pull(user: User, commit = this.#commits.length - 1): Promise<void> {
+    heads.set(this.folderOf(user), commit);
+    writeFiles(this.folderOf(user), this.#commits[commit] ?? {});
   }
 
   async skep(

@@ -4,6 +4,7 @@ import { must } from "../../../src/base/assert.ts";
 import { Play } from "../../support/changes/play.ts";
 import { drawScenario, type Shrinkable, shrink } from "../../support/changes/steps.ts";
 import { tempFolder } from "../../support/folders.ts";
+import { drawAnswersScenario } from "./answers/scenario.ts";
 import { drawIncident } from "./incidents/scenario.ts";
 import { drawOutage } from "./outages/scenario.ts";
 import { examples } from "./partial/examples.ts";
@@ -15,6 +16,7 @@ import { drawSourcesScenario } from "./sources/scenario.ts";
 Error.stackTraceLimit = 0;
 register("./stand-ins/hooks.js", import.meta.url);
 const { SimGround } = await import("./ground.ts");
+const { AnswersPlay } = await import("./answers/play.ts");
 const { IncidentPlay } = await import("./incidents/play.ts");
 const { OutagePlay } = await import("./outages/play.ts");
 const { PartialPlay } = await import("./partial/play.ts");
@@ -24,6 +26,7 @@ const { values } = parseArgs({
     from: { type: "string", default: "1" },
     seeds: { type: "string", default: "1" },
     steps: { type: "string", default: "6" },
+    answers: { type: "boolean" },
     incidents: { type: "boolean" },
     outages: { type: "boolean" },
     partial: { type: "boolean" },
@@ -54,6 +57,7 @@ async function runSeed(seed: number): Promise<boolean> {
     const hasPassed = await runScenario(title, drawIncident(seed, length), IncidentPlay);
     return (await runOutage()) && hasPassed;
   }
+  if (values.answers) return runScenario(title, drawAnswersScenario(seed, length), AnswersPlay);
   if (values.partial) return runScenario(title, drawPartialScenario(seed, length), PartialPlay);
   if (values.sources) return runScenario(title, drawSourcesScenario(seed, length), SourcesPlay);
   return runScenario(title, drawScenario(seed, length), Play);

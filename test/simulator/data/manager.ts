@@ -15,6 +15,7 @@ import { createControl } from "../../../src/platform/manager/control/all-methods
 import type { PlatformLeader } from "../../../src/platform/manager/platform-leader.ts";
 import { platformLeader } from "../../../src/platform/manager/platform-leader.ts";
 import { RestApp } from "../../../src/rest/app.ts";
+import type { ProjectArchives } from "../../../src/rest/backend/project-files.ts";
 import { Store } from "../../../src/store/store.ts";
 import { aCluster } from "../../support/fakes/builders.ts";
 import { FakeBackend } from "../../support/fakes/fake-backend.ts";
@@ -35,6 +36,8 @@ export class SimLeader extends ApiClient {
   openCalls = 0;
   /** The registry's answer. Without it, all images have the same digest. */
   digestOf: ((reference: string) => string) | undefined;
+  /** The node's access to the files of projects. By default, it finds none. */
+  readonly projectArchives: ProjectArchives;
   readonly #raft = new FakeRaft(1, [{ raftId: 1, nodeId: "m1", address: "m1:2377" }]);
   readonly #app: RestApp;
 
@@ -83,6 +86,7 @@ export class SimLeader extends ApiClient {
         ...(this.digestOf && { digest: this.digestOf(reference) }),
       }),
     };
+    this.projectArchives = node.projectArchives;
     const backend = { cluster, node: { ...node, repository, images } };
     this.#app = new RestApp({ backend, ...deps });
   }

@@ -6,6 +6,7 @@ const standIns = {
   "node:fs/promises": "../../data/stand-ins/files.js",
   "/src/cli/pause.js": "../../data/stand-ins/pause.js",
   "/src/cli/build/send-build.js": "./builder.js",
+  "/src/cli/dashboard/session-of.js": "./session-of.js",
   "/src/cli/relay/attach-run.js": "./attach-run.js",
   "/src/cli/project/git-commit.js": "./git.js",
   "/src/project/checkout/git-ignored.js": "./git.js",

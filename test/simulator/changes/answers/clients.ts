@@ -1,0 +1,129 @@
+import assert from "node:assert/strict";
+import { EventEmitter } from "node:events";
+import type { WebSocket } from "ws";
+import type {
+  RollbackJson,
+  StackDraftJson,
+  StackPreviewJson,
+} from "../../../../src/api/wire/console-stack.ts";
+import type { GuardFindingJson } from "../../../../src/api/wire/guard.ts";
+import { must } from "../../../../src/base/assert.ts";
+import { jsonRoutes, socketRoutes } from "../../../../src/cli/dashboard/routes.ts";
+import { ApiError } from "../../../../src/client/routes/api-error.ts";
+import type { User } from "../../../support/changes/steps.ts";
+import type { SimGround } from "../ground.ts";
+
+/** What a user sees of a command. */
+export interface Reply {
+  readonly hasFailed: boolean;
+  readonly text: string;
+  /** The names that a refusal offers as answers. */
+  readonly names: readonly string[];
+}
+
+/** The three kinds of client. Each request is noted in `story`. */
+export class Clients {
+  readonly #ground: SimGround;
+  readonly #story: string[];
+  readonly #signal = new AbortController().signal;
+
+  constructor(ground: SimGround, story: string[]) {
+    [this.#ground, this.#story] = [ground, story];
+  }
+
+  async skep(user: User, line: string): Promise<Reply> {
+    const { exitCode, output } = await this.#ground.skep(user, line);
+    this.#story.push(`${user}$ skep ${line}`, output);
+    const names = [...output.matchAll(/--accept '?([^ '"`]+)/g)].flatMap(([, list = ""]) =>
+      list.split(","),
+    );
+    return { hasFailed: exitCode !== 0, text: output, names: [...new Set(names)] };
+  }
+
+  /** A request of Docker's tools, which print only the message of an error. */
+  docker(method: string, path: string, body: unknown, accept: readonly string[]): Promise<Reply> {
+    const headers = accept.length > 0 ? { "X-Skep-Accept": accept.join(",") } : {};
+    return this.#reply(
+      `docker: ${method} ${path} ${JSON.stringify({ ...headers, body })}`,
+      () => this.#ground.leader.stream(method, path, { body, headers }),
+      ({ message }) => /skep\.accept=([^ "`]+)/.exec(message)?.[1]?.split(",") ?? [],
+    );
+  }
+
+  /** A request that a page of the console sends to the API. */
+  page(path: string, body: unknown, accept: readonly string[]): Promise<Reply> {
+    const headers = accept.length > 0 ? { "X-Skep-Accept": accept.join(",") } : {};
+    return this.#reply(`console: POST ${path} ${JSON.stringify({ ...headers, body })}`, () =>
+      this.#ground.leader.stream("POST", path, { body, headers }),
+    );
+  }
+
+  changeImage(id: string, image: string): Promise<Reply> {
+    return this.#reply(`console: change the image to ${image}`, () =>
+      this.#call("/console/service-image", { id, image, mayBeUnknown: true }),
+    );
+  }
+
+  rollBack(to: number, accept: readonly string[]): Promise<Reply> {
+    return this.#reply(`console: roll back to ${to}, accepting [${accept}]`, async () => {
+      const [path, body] = ["/console/release/rollback", { stack: "shop", to }];
+      const { diff, questions } = await this.#call<RollbackJson>(path, body);
+      cancelUnlessAccepted(questions, accept);
+      await this.#call(path, { ...body, diff, accept: accept.join(",") });
+    });
+  }
+
+  /** Previews a draft in the editor, and deploys it. */
+  deployDraft(draft: StackDraftJson, accept: readonly string[]): Promise<Reply> {
+    return this.#reply(`console: deploy ${draft.text}, accepting [${accept}]`, async () => {
+      const { errors, plan, questions } = await this.#call<StackPreviewJson>(
+        "/console/stack/preview",
+        draft,
+      );
+      assert.deepEqual(errors, [], `a sound draft has errors: ${JSON.stringify(errors)}`);
+      cancelUnlessAccepted(questions, accept);
+      const send = (line: Buffer) => this.#story.push(String(line).trimEnd());
+      const socket = Object.assign(new EventEmitter(), { send }) as unknown as WebSocket;
+      const deploy = must(socketRoutes["/console/stack/deploy"], "the route");
+      const [client, query] = [this.#ground.leader, new URLSearchParams()];
+      const deployed = deploy({ client, query, socket, signal: this.#signal });
+      socket.emit(
+        "message",
+        JSON.stringify({ ...draft, diff: plan?.diff, accept: accept.join(",") }),
+      );
+      await deployed;
+    });
+  }
+
+  async #call<T>(path: string, body: unknown): Promise<T> {
+    const route = must(jsonRoutes[path], `the route ${path}`);
+    return (await route({ client: this.#ground.leader, body, signal: this.#signal })) as T;
+  }
+
+  async #reply(
+    title: string,
+    send: () => Promise<unknown>,
+    namesOf = ({ findings }: ApiError) => findings.flatMap(({ Name }) => Name ?? []),
+  ): Promise<Reply> {
+    this.#story.push(title);
+    try {
+      await send();
+      return { hasFailed: false, text: "", names: [] };
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      this.#story.push(error.message);
+      const names = error.status === 409 ? namesOf(error) : [];
+      return { hasFailed: true, text: error.message, names };
+    }
+  }
+}
+
+// The user of the console cancels a dialog that asks for more than `accept`.
+function cancelUnlessAccepted(
+  questions: readonly GuardFindingJson[] = [],
+  accept: readonly string[],
+): void {
+  const open = questions.filter(({ Name = "" }) => !accept.includes(Name));
+  if (open.length > 0)
+    throw new ApiError(409, open.map(({ Text }) => Text).join("\n"), undefined, open);
+}
