@@ -3,6 +3,7 @@ import {
   defaultEncryptedLabel,
   defaultSendersLabel,
   encryptedLabel,
+  isEncryptionSetIn,
   sendersLabel,
 } from "../api/syntax/network-settings.ts";
 import type { ClusterSpec } from "../gen/skep/ClusterSpec.ts";
@@ -24,7 +25,7 @@ export function withPreservedSettings(
   before: ClusterSpec | null | undefined,
 ): ClusterSpec {
   // Once a client has set the encryption, it is no longer a default.
-  const isEncryptionSet = spec.annotations?.labels[encryptedLabel] !== undefined;
+  const isEncryptionSet = isEncryptionSetIn(spec.annotations?.labels);
   const preserved = Object.entries(before?.annotations?.labels ?? {}).filter(([key]) =>
     key === defaultEncryptedLabel ? !isEncryptionSet : preservedLabels.includes(key),
   );

@@ -73,6 +73,11 @@ export function parseAnswers(source: string, text: string): string[] {
   );
 }
 
+/** Throws INVALID_ARGUMENT if the label holds anything but answers. */
+export function checkAnswers(labels: Labels | undefined): void {
+  parseAnswers(`the label ${acceptLabel}`, labels?.[acceptLabel] ?? "");
+}
+
 export function answersIn(labels: Labels | undefined): string[] {
   return splitAnswers(labels?.[acceptLabel]);
 }

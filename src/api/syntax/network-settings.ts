@@ -4,6 +4,7 @@ import type { Labels } from "./service-labels.ts";
 /** Labels of the swarm. */
 export const encryptedLabel = "skep.encrypted";
 export const encryptedIn = (labels?: Labels) => labels?.[encryptedLabel] ?? "false";
+export const isEncryptionSetIn = (labels?: Labels) => labels?.[encryptedLabel] !== undefined;
 /** Marks an `encryptedLabel` that `swarm init` has set by default. The API hides both, like `defaultSendersLabel`. */
 export const defaultEncryptedLabel = "skep.encrypted.default";
 export const sendersLabel = "skep.data-path-from";

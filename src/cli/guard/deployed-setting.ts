@@ -23,7 +23,7 @@ export async function fetchOnUndoSetting(
       ({ State }) => State === "deployed",
     );
     const services = await listStackServices(session, stack);
-    if (services.some(({ Spec }) => onUndoLabel in Spec.Labels)) return "refuse";
+    if (services.some(({ Spec }) => Spec.Labels[onUndoLabel] === "refuse")) return "refuse";
     return (
       currentRelease && onUndoSettingOf(await getRelease(session, stack, currentRelease.Number))
     );

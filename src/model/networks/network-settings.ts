@@ -2,6 +2,7 @@ import {
   defaultSendersLabel,
   encryptedIn,
   encryptedLabel,
+  isEncryptionSetIn,
   parseSenders,
   sendersLabel,
 } from "../../api/syntax/network-settings.ts";
@@ -17,7 +18,7 @@ export function encryptsAll(spec: Spec): boolean {
 
 /** Whether somebody has decided for or against encryption. A swarm without a decision is not encrypted. */
 export function isEncryptionDecided(spec: Spec): boolean {
-  return spec?.annotations?.labels[encryptedLabel] !== undefined;
+  return isEncryptionSetIn(spec?.annotations?.labels);
 }
 
 /** The subnets that may send VXLAN packets besides the nodes. Only an earlier version can have stored a malformed label. */

@@ -1,4 +1,4 @@
-import { acceptLabel, parseAnswers } from "../../api/syntax/findings.ts";
+import { checkAnswers } from "../../api/syntax/findings.ts";
 import type { Budget } from "../../base/template/budget.ts";
 import type { NetworkAttachmentConfig } from "../../gen/skep/NetworkAttachmentConfig.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
@@ -62,7 +62,7 @@ export function validateServiceSpec(spec: ServiceSpec, parentBudget?: Budget): v
   checkBackupLabels(`of service ${spec.annotations?.name}`, managedBackupLabelsOf(spec));
   checkSchedule(spec);
   checkRebalance(spec);
-  parseAnswers(`the label ${acceptLabel}`, spec.annotations?.labels[acceptLabel] ?? "");
+  checkAnswers(spec.annotations?.labels);
   checkDatabaseLabel(spec);
   checkHostPathPolicy(spec);
   checkAutoscale(spec);

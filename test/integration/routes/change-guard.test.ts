@@ -126,6 +126,7 @@ describe("the change guard", function () {
     await shop.skep(deploy);
   });
 
+  // Effect of compose: x-skep-accept
   for (const line of [deploy, `${stackDeploy} --no-detach`])
     it(`takes the compose file's answer once, in ${line}`, async () => {
       const accept = ["login:shop.test"];

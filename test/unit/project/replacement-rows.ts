@@ -124,6 +124,7 @@ export const composeRows = {
     /include: - > [more.yml]
     /x-skep-backup: {schedule: "@daily"} > {schedule: "@hourly", keep: "3"}
     /x-skep-on-undo: - > refuse
+    /x-skep-accept: - > ["data:db"]
     /{networks,volumes,secrets,configs}.NAME.labels: - > {a: b}
     /networks.NAME.driver: - > overlay
     /networks.NAME.driver_opts: - > {encrypted: ""}

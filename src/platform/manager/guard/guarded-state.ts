@@ -1,4 +1,4 @@
-import { acceptLabel, answersIn } from "../../../api/syntax/findings.ts";
+import { answersIn } from "../../../api/syntax/findings.ts";
 import type { DryRunRequest } from "../../../gen/skep/DryRunRequest.ts";
 import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
 import type { Secret } from "../../../gen/skep/Secret.ts";
@@ -97,7 +97,7 @@ function publishingSpecs(view: StoreView, planned: PlannedSpecs): ServiceSpec[] 
 }
 
 function labelledServices(view: StoreView, planned: PlannedSpecs): LabelledService[] {
-  const hasAnswers = (spec: ServiceSpec | null) => spec?.annotations?.labels[acceptLabel];
+  const hasAnswers = (spec: ServiceSpec | null) => answersIn(spec?.annotations?.labels).length > 0;
   const unchanged = [...view.all("service")].flatMap(({ spec, pendingDelete }) =>
     hasAnswers(spec) && !pendingDelete && !planned.has(specName(spec)) ? [spec] : [],
   );
