@@ -89,28 +89,36 @@ export interface ServiceAnswers {
   readonly after: readonly string[];
 }
 
+export interface LabelAnswer {
+  readonly isAnswered: boolean;
+  /** The entry that accepts the finding, or would. */
+  readonly answer: string;
+  /** Why the name alone does not, or "". */
+  readonly advice: string;
+}
+
 /**
  * How the labels of `services` answer a finding. An answer counts only in the write that first brings it, so that one
  * which stays in a file cannot accept another harm later. It is spent if the harmed service already has it, or any
  * service if the finding harms none in particular.
  */
 export function labelAnswerOf(
-  finding: { readonly name: string; readonly service: string },
+  { name, service: harmed }: { readonly name: string; readonly service: string },
   services: readonly ServiceAnswers[],
-): "fresh" | "spent" | "none" {
+  nowMs: number,
+): LabelAnswer {
   const deployed = services
-    .filter(({ service }) => finding.service === "" || service === finding.service)
+    .filter(({ service }) => harmed === "" || service === harmed)
     .flatMap(({ before }) => before);
-  const states = services.flatMap(({ before, after }) =>
-    after
-      .filter((answer) => accepts(answer, finding.name))
-      .map((answer) => (before.includes(answer) || deployed.includes(answer) ? "spent" : "fresh")),
+  const [answer] = services.flatMap(({ before, after }) =>
+    after.filter(
+      (entry) => accepts(entry, name) && !before.includes(entry) && !deployed.includes(entry),
+    ),
   );
-  return states.includes("fresh") ? "fresh" : (states[0] ?? "none");
-}
-
-/** The advice for a finding whose answer is spent. The note makes it a new answer. */
-export function spentAdvice(name: string, nowMs: number): string {
-  const note = new Date(nowMs).toISOString().slice(0, "YYYY-MM-DDTHH:MM".length);
-  return `the answer ${name} was deployed before, so it counts again only with a new note, as in "${name} ${note}"`;
+  if (answer !== undefined) return { isAnswered: true, answer, advice: "" };
+  const known = [...deployed, ...services.flatMap(({ after }) => after)];
+  if (!known.includes(name)) return { isAnswered: false, answer: name, advice: "" };
+  const note = new Date(nowMs).toISOString().slice(0, "YYYY-MM-DDTHH:MM:SS".length);
+  const advice = `the answer ${name} was deployed before, so it counts again only with a new note`;
+  return { isAnswered: false, answer: `${name} ${note}`, advice };
 }

@@ -19,4 +19,6 @@ export interface GuardFindingJson {
   readonly Advice: string;
   /** A label or the request has accepted it. */
   readonly Answered?: boolean;
+  /** What a label or compose file must say, if that is not `Name`. */
+  readonly Answer?: string;
 }

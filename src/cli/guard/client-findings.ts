@@ -1,4 +1,4 @@
-import { answersIn, findingName, labelAnswerOf, spentAdvice } from "../../api/syntax/findings.ts";
+import { answersIn, findingName, labelAnswerOf } from "../../api/syntax/findings.ts";
 import type { GuardFindingJson } from "../../api/wire/guard.ts";
 import type { ReleaseServiceJson } from "../../api/wire/release.ts";
 import type { Finding } from "../../project/undo-checks/finding.ts";
@@ -17,14 +17,15 @@ export function clientFindings(
   }));
   return findings.map(({ kind, text, name: ownName }) => {
     const name = ownName ?? findingName("undo", kind);
-    const answer = labelAnswerOf({ name, service: "" }, services);
+    const { isAnswered, answer, advice } = labelAnswerOf({ name, service: "" }, services, nowMs);
     return {
       Kind: ownName ? kind : "undo",
       Name: name,
       Stack: stack,
       Text: text,
-      Advice: answer === "spent" ? spentAdvice(name, nowMs) : "",
-      ...(answer === "fresh" && { Answered: true }),
+      Advice: advice,
+      Answer: answer,
+      ...(isAnswered && { Answered: true }),
     };
   });
 }

@@ -85,7 +85,8 @@ function answerAdvice(refused: readonly GuardFindingJson[], readsFiles: boolean)
   const names = [...new Set(refused.map(nameOf))];
   const flag = `if you mean it, add ${flagsText("--accept", names)}`;
   if (!readsFiles) return flag;
-  return `${flag}; or add this line to the compose file: \`${acceptKey}: ${JSON.stringify(names)}\``;
+  const entries = [...new Set(refused.map((finding) => finding.Answer ?? nameOf(finding)))];
+  return `${flag}; or add to this list in the compose file, keeping its other entries: \`${acceptKey}: ${JSON.stringify(entries)}\``;
 }
 
 function isAmong(kinds: readonly string[], { Kind }: GuardFindingJson): boolean {

@@ -58,7 +58,8 @@ export function judgeFindings(
   const open = reported.findings?.items.filter(({ isAnswered }) => !isAnswered) ?? [];
   const refused = open.filter(({ kind }) => request.guard === "GUARD_REJECT" || isHarmful(kind));
   if (refused.length === 0) return reported;
-  throw new ClusterError("FAILED_PRECONDITION", refusalText(refused), {
+  const answered = reported.findings?.items.filter(({ isAnswered }) => isAnswered) ?? [];
+  throw new ClusterError("FAILED_PRECONDITION", refusalText(refused, answered), {
     details: { findings: JSON.stringify(refused) },
   });
 }
@@ -86,16 +87,19 @@ function summarize(findings: readonly GuardFinding[]): GuardFinding[] {
     // Summarizing a single finding would save nothing.
     if (first === undefined || omitted.length === 1) return group;
     const text = `${omitted.length} more findings of this kind are not listed`;
-    const summary = { ...first, name: wildcardOf(first.name), service: "", text, advice: "" };
+    const name = wildcardOf(first.name);
+    const summary = { ...first, name, answer: name, service: "", text, advice: "" };
     return [...group.slice(0, perPrefixMax), summary];
   });
 }
 
 // Docker's clients print only this text. `skep` and the console word their own from the findings.
-function refusalText(findings: readonly GuardFinding[]): string {
+function refusalText(findings: readonly GuardFinding[], answered: readonly GuardFinding[]): string {
   const names = [...new Set(findings.map(({ name }) => name))].join(",");
+  // The new label replaces the one that was sent, so it repeats the answers that still count.
+  const label = [...new Set([...answered, ...findings].map(({ answer }) => answer))].join(",");
   return [
     ...findings.map(({ text, advice }) => (advice === "" ? text : `${text}; ${advice}`)),
-    `the change is refused; if you mean it, repeat it and add the service label "skep.accept=${names}", or give skep the flag "--accept ${names}"`,
+    `the change is refused; if you mean it, repeat it and add the service label "skep.accept=${label}", or give skep the flag "--accept ${names}"`,
   ].join("\n");
 }

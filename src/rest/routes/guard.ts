@@ -35,7 +35,11 @@ export function findingWarnings({
 }
 
 export function findingJson(finding: GuardFinding): GuardFindingJson {
-  const { kind, name, stack, text, advice, isAnswered } = finding;
+  const { kind, name, stack, text, advice, isAnswered, answer } = finding;
   const json = { Kind: kind, Name: name, Stack: stack, Text: text, Advice: advice };
-  return isAnswered ? { ...json, Answered: true } : json;
+  return {
+    ...json,
+    ...(isAnswered && { Answered: true }),
+    ...(answer && answer !== name && { Answer: answer }),
+  };
 }

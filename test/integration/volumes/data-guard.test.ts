@@ -107,6 +107,17 @@ describe("a change that would put a service on other data", function () {
     }
   });
 
+  it("is not accepted by an answer that was deployed before the stack's removal", async () => {
+    const project = new DeployProject(cluster.first, "wiki", {});
+    const labels = { "skep.accept": "data:db" };
+    write(project, "one", { labels });
+    await project.skep(deploy);
+    await untilReported(project, "wiki_one");
+    await project.skep("stack rm wiki");
+    write(project, "two", { labels });
+    assert.match(await project.skep(deploy, 1), /the answer data:db was deployed before/);
+  });
+
   it("is refused for another folder of the host, but not for a link to the same one", async () => {
     const project = new DeployProject(cluster.first, "wiki", {});
     const [rows = "", link = "", other = ""] = ["rows", "link", "other"].map((name) =>

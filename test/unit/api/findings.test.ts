@@ -30,26 +30,30 @@ table("a list of answers", (text: string) => parseAnswers("--accept", text), {
   "too many": ["a:b,".repeat(201), refused(/may have 200 answers/)],
 });
 
+const renewed = "data:db 1970-01-01T00:00:00";
 const yes = ["data:db"];
 const label = (service: string, before: string[], after: string[]) => ({ service, before, after });
 
 table(
   "the labels' answer to a finding",
-  ([service, ...labels]: [string, ...ServiceAnswers[]]) =>
-    labelAnswerOf({ name: "data:db", service }, labels),
+  ([service, ...labels]: [string, ...ServiceAnswers[]]) => {
+    const { isAnswered, answer } = labelAnswerOf({ name: "data:db", service }, labels, 0);
+    if (isAnswered) return "fresh";
+    return answer === "data:db" ? "none" : answer;
+  },
   {
     "none for another name": [["db", label("db", [], ["data:web"])], "none"],
-    "none if the write removes it": [["db", label("db", yes, [])], "none"],
+    "none if the write removes it, and it would be spent": [["db", label("db", yes, [])], renewed],
     "fresh if the write brings it": [["db", label("db", [], yes)], "fresh"],
     "also on another service": [["db", label("new", [], yes)], "fresh"],
     "also after a partial deploy": [["db", label("web", yes, yes), label("db", [], yes)], "fresh"],
-    "spent if it has stayed": [["db", label("db", yes, yes)], "spent"],
-    "also on another service, where it has stayed": [["db", label("web", yes, yes)], "spent"],
+    "spent if it has stayed": [["db", label("db", yes, yes)], renewed],
+    "also on another service, where it has stayed": [["db", label("web", yes, yes)], renewed],
     "also if a new service brings it along": [
       ["db", label("db", yes, []), label("new", [], yes)],
-      "spent",
+      renewed,
     ],
-    "also for the whole stack": [["", label("web", yes, yes), label("new", [], yes)], "spent"],
+    "also for the whole stack": [["", label("web", yes, yes), label("new", [], yes)], renewed],
     "fresh again with a note": [["db", label("db", yes, ["data:db again"])], "fresh"],
   },
 );

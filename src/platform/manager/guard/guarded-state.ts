@@ -101,11 +101,20 @@ function labelledServices(view: StoreView, planned: PlannedSpecs): LabelledServi
   const unchanged = [...view.all("service")].flatMap(({ spec, pendingDelete }) =>
     hasAnswers(spec) && !pendingDelete && !planned.has(specName(spec)) ? [spec] : [],
   );
-  return [...unchanged, ...[...planned.values()].filter(hasAnswers)].map((spec) => ({
+  const labelled = (spec: ServiceSpec | null, prefix = "") => ({
     name: specName(spec),
     stack: stackOfSpec(spec),
-    answers: answersIn(spec?.annotations?.labels),
-  }));
+    answers: answersIn(spec?.annotations?.labels).filter((answer) => answer.startsWith(prefix)),
+  });
+  // A removed service's data stays, and so the answers about it stay spent.
+  const removed = (view.cluster()?.removedServices?.services ?? []).filter(
+    ({ spec }) =>
+      hasAnswers(spec) && !planned.has(specName(spec)) && !view.byName("service", specName(spec)),
+  );
+  return [
+    ...removed.map(({ spec }) => labelled(spec, "data:")),
+    ...[...unchanged, ...[...planned.values()].filter(hasAnswers)].map((spec) => labelled(spec)),
+  ];
 }
 
 function routedServices(view: StoreView, planned: PlannedSpecs): RoutedService[] {

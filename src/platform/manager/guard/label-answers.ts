@@ -1,4 +1,4 @@
-import { labelAnswerOf, spentAdvice } from "../../../api/syntax/findings.ts";
+import { labelAnswerOf } from "../../../api/syntax/findings.ts";
 import type { GuardFinding } from "../../../gen/skep/GuardFinding.ts";
 import type { Finding } from "./finding.ts";
 import type { LabelledService } from "./guarded-state.ts";
@@ -17,13 +17,9 @@ export function withLabelAnswers(
       before: deployed.get(service) ?? [],
       after: written.get(service) ?? [],
     }));
-    const answer = labelAnswerOf(finding, services);
-    const advice = [finding.advice, answer === "spent" ? spentAdvice(finding.name, nowMs) : ""];
-    return {
-      ...finding,
-      advice: advice.filter(Boolean).join("; "),
-      isAnswered: answer === "fresh",
-    };
+    const answer = labelAnswerOf(finding, services, nowMs);
+    const advice = [finding.advice, answer.advice].filter(Boolean).join("; ");
+    return { ...finding, ...answer, advice };
   });
 }
 

@@ -97,7 +97,24 @@ function harmsBetween(before: Seen, after: Seen, intent: Intent): string[] {
       return wasClosed && !isClosed(options, kind) && !isMeant ? `${kind}:${host}${path}` : [];
     }),
   );
-  return [...opened, ...moved, ...(intent.sourceHarms ?? [])];
+  // What the longer path has only inherited goes by the name of the whole site, if that is opened too.
+  const ownOptions = sitesOf(withoutSite(before.services), {})["/hooks"];
+  const named = opened.map((name) => {
+    const ofSite = name.replace("/hooks", "");
+    const isInherited = optionValue(ownOptions, name.replace(/:.*/, "")) === undefined;
+    return isInherited && opened.includes(ofSite) ? ofSite : name;
+  });
+  return [...new Set(named), ...moved, ...(intent.sourceHarms ?? [])];
+}
+
+function withoutSite(services: State): State {
+  const isLonger = (route: string) => route.startsWith(`${host}/`);
+  return Object.fromEntries(
+    Object.entries(services).map(([name, service]) => [
+      name,
+      service && { ...service, routes: service.routes.filter(isLonger) },
+    ]),
+  );
 }
 
 function predict(before: Seen, intent: Intent): Seen {

@@ -255,6 +255,7 @@ function lists(suffix: "" | "-add"): BadFlagTable {
 
 /** `skep service create` */
 export const createRows: BadFlagTable = {
+  "--yes": { none: "it takes no value" },
   ...common,
   "--schedule": [
     ...(common["--schedule"] as readonly BadValue[]),

@@ -76,7 +76,7 @@ describe("the change guard for a deployer", () => {
       await api.allowed("ci", await update(), closed);
       const refused = await send(answered);
       assert.equal(refused.status, 409, refused.text());
-      const [, renewed] = /as in "(.*)"/.exec(JSON.parse(refused.text()).message) ?? [];
+      const [, renewed] = /"skep.accept=(.*?)"/.exec(JSON.parse(refused.text()).message) ?? [];
       const response = await send({
         ...opened,
         Labels: { ...opened.Labels, "skep.accept": renewed },

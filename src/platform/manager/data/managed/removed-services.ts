@@ -1,4 +1,5 @@
 import { composeServiceLabel } from "../../../../api/syntax/compose-labels.ts";
+import { acceptLabel } from "../../../../api/syntax/findings.ts";
 import { renewalLabel, sharedFilesLabel } from "../../../../api/syntax/managed-volume.ts";
 import { fileLabel, filesTargetOf } from "../../../../api/syntax/project-files/marks.ts";
 import { stackLabel } from "../../../../api/syntax/stack-label.ts";
@@ -60,7 +61,7 @@ function hasStoredData(view: StoreView, service: Service): boolean {
   );
 }
 
-// Keeps only what is needed to find the data. The rest of the spec may contain passwords, which must be deleted.
+// Keeps only what is needed to find and to guard the data. The rest of the spec may contain passwords, which must be deleted.
 function essentialsOf({ spec, kept, madeFolders, legacyMounts }: Service): Service {
   const { image = "", labels = {}, mounts = [], secrets = [] } = spec?.task?.container ?? {};
   const container = {
@@ -80,7 +81,7 @@ function essentialsOf({ spec, kept, madeFolders, legacyMounts }: Service): Servi
   };
   const annotations = {
     ...spec?.annotations,
-    labels: pickLabels(spec?.annotations?.labels ?? {}, stackLabel),
+    labels: pickLabels(spec?.annotations?.labels ?? {}, stackLabel, acceptLabel),
   };
   return completeObject("service", {
     spec: {

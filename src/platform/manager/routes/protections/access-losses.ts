@@ -11,7 +11,7 @@ import { type Address, type Site, type Sites, siteFinder, wildcardOf } from "./s
 
 /** An address that loses its login, its whole allow list or its whole deny list. */
 export interface AccessLoss {
-  /** Such as "login:shop.example.com/admin". */
+  /** Such as "login:shop.example.com/admin". It is that of the route it inherits from, if that loses the option too. */
   readonly name: string;
   readonly address: Address;
   readonly option: AccessOption;
@@ -24,7 +24,7 @@ export interface AccessLoss {
 /** Compares the protections that are in effect, by address, so it does not matter which route or service has them. */
 export function accessLosses(earlier: Sites, later: Sites): AccessLoss[] {
   const [findBefore, findAfter] = [siteFinder(earlier), siteFinder(later)];
-  return addressesOf(earlier, later).flatMap((address) => {
+  const losses = addressesOf(earlier, later).flatMap((address) => {
     const [before, after] = [findBefore(address), findAfter(address)];
     // A redirect shows no content.
     if (!before || !after || after.route.redirectTo) return [];
@@ -41,6 +41,14 @@ export function accessLosses(earlier: Sites, later: Sites): AccessLoss[] {
         after,
         isTurnedOff: isNewlyOff(after, option, earlier),
       }));
+  });
+  const names = new Set(losses.map(({ name }) => name));
+  return losses.map((loss) => {
+    const origin = findingName(
+      loss.option,
+      routeName(loss.before.sources[loss.option]?.route ?? loss.address),
+    );
+    return names.has(origin) ? { ...loss, name: origin } : loss;
   });
 }
 

@@ -79,7 +79,7 @@ table(
     "not for other values": [["a:80,login=x,allow=10.0.0.1", "a:80,login=y,allow=10.0.0.2"], ""],
     "not one that is turned off": [["a:80,login=x;a/b:80", "a:80,login=off;a/b:80"], ""],
     "also that in a rollback": [["a:80,login=x", "a:80,login=off", true], "login:a"],
-    "an inherited one": [["a:80,login=x;a/b:80", "a:80;a/b:80"], "login:a,login:a/b"],
+    "an inherited one": [["a:80,login=x;a/b:80", "a:80;a/b:80"], "login:a,login:a"],
     "not one that is inherited instead": [
       ["a:80,login=x;a/b:80,login=x", "a:80,login=x;a/b:80"],
       "",
