@@ -63,9 +63,12 @@ function createMasks(stacks: readonly HiddenValues[]): Masks {
   return { data: masksOf(values).data, message };
 }
 
-// Two keys mean different things in different objects, and are renamed for `redactText`.
+// Some keys mean different things in different objects, and are renamed for `redactText`.
 function ruleKeyOf(parent: object, key: string): string {
   if (key === "Path" && "Args" in parent) return "Command";
+  // A journal entry about neither a fault nor a problem quotes no error.
+  const isChange = field(parent, "IsFault") === false && field(parent, "Kind") !== "problem";
+  if (key === "Text" && isChange) return "ChangeText";
   // The attributes of a node's own events include the labels of their container or image.
   return key === "Actor" && field(parent, "scope") === "local" ? "LocalActor" : key;
 }

@@ -2,6 +2,7 @@ import { type Hook, optionLabels } from "../../../api/syntax/compose-labels.ts";
 import { hiddenValue } from "../../../api/syntax/diff-values.ts";
 import type { Masks } from "../../../api/syntax/variables/mask.ts";
 import { tryJson } from "../../../base/json-field.ts";
+import { withoutForeignCause, withoutForeignText, withoutQuotations } from "./redact-message.ts";
 
 const keys = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/));
 
@@ -31,8 +32,8 @@ const specNameKeys = keys(`
 const settingKey = /^((skep|io\.skep|com\.docker)\.|encrypted$)/;
 const eventKeys = keys("name exitCode signal execID container driver type destination propagation");
 const hookLabels: readonly string[] = [optionLabels.post_start, optionLabels.pre_stop];
-/** Messages put a user's input in double quotes, and also the commands that they advise. */
-const quotation = /"(?:\\.|[^"\\])*"/g;
+/** A text under such a key may come from the runtime or the kernel from its first word on. */
+const errorKey = /(^|\.)(err|cause)$|error$/i;
 
 /**
  * What a reader sees of a text, given the keys that lead to it. Any text that can hold a value is hidden whole, so that
@@ -67,16 +68,11 @@ export function redactText(
   if (isClosed) return keywordKeys.has(key) ? text : hiddenValue;
   if (key === "Log") return masks?.data(text) ?? hiddenValue;
   // The rest is IDs, keywords and object names, which have no spaces, and messages.
-  if (!/\s/.test(text)) return text;
+  if (!/\s/.test(text) && !/^Err(or)?$/.test(key)) return text;
   if (masks === undefined && key === "Error") return hiddenValue;
-  return withoutQuotations(masks?.message(text) ?? text);
-}
-
-// The journal and the events outlast the specs whose values they quote.
-function withoutQuotations(message: string): string {
-  return message.replace(quotation, (quoted) =>
-    /^"(skep|docker) /.test(quoted) ? quoted : `"${hiddenValue}"`,
-  );
+  const message = withoutQuotations(masks?.message(text) ?? text);
+  if (key === "ChangeText") return message;
+  return errorKey.test(key) ? withoutForeignText(message) : withoutForeignCause(message);
 }
 
 function withoutValue(variable: string): string {

@@ -39,6 +39,53 @@ table("a reader's view at a manager", (json: object) => redactJson(json, { isSho
   ],
 });
 
+const kept = (text: string): [string, string] => [text, text];
+table(
+  "an error whose spec is gone, in a task and in the journal",
+  (Err: string) => {
+    const headline = "Task shop_web.1 failed on host2: ";
+    const json = { Err, Text: headline + Err, IsFault: true };
+    const shown = redactJson(json, { isShown, known: [] }) as typeof json;
+    return shown.Text === headline + shown.Err ? shown.Err : shown;
+  },
+  {
+    "has no device": [
+      "failed to mount local volume: mount //u:SEKRETx3@h/s:/var/lib/x, data: a=b: no such device",
+      `failed to mount local volume: mount ${h}: no such device`,
+    ],
+    "has no command": [
+      'exec: "/bin/db --pass pw9": stat /bin/db --pass pw9: no such file or directory',
+      `exec: "${h}": stat ${h}: no such file or directory`,
+    ],
+    "has no later part of a command": ["stat ./a; echo pw9; secret", `stat ${h}`],
+    "has no command that looks like advice": [
+      'exec: "docker login -p pw9": not found',
+      `exec: "${h}": not found`,
+    ],
+    "has no value after Skep's words": ["invalid option pw9", `invalid option ${h}`],
+    "has no long number": ["invalid option 12345678", `invalid option ${h}`],
+    "has no lone value": ["pw9", h],
+    "has the exit code": kept("task: non-zero exit (137)"),
+    "has the scheduler's reason": kept("no suitable node (insufficient resources on 2 nodes)"),
+    "has the image": kept("No such image: example.test/web:1.2"),
+    "has names and advice": kept(
+      'node host2 is down, and has the only valid copy of volume shop_data; or run "skep volume restore shop_data"',
+    ),
+  },
+);
+
+table("a journal entry", (json: object) => redactJson(json, { isShown, known: [] }), {
+  "has the details of a change": same({
+    Kind: "change",
+    IsFault: false,
+    Text: "Service web was updated: Image from web:1 to web:2",
+  }),
+  "has no foreign text when a problem ends": [
+    { Kind: "problem", IsFault: false, Text: "A problem was over after 1s: mount u:pw9@h" },
+    { Kind: "problem", IsFault: false, Text: `A problem was over after 1s: mount ${h}` },
+  ],
+});
+
 table(
   "a reader's view at a worker",
   (json: object) => redactJson(json, { isShown, known: undefined }),
