@@ -89,6 +89,7 @@ describe("the encryption of a new swarm", function () {
   it("carries no plain text, also if only one side's port is open", async () => {
     await first.host.exec(["nft", firewall("udp dport 51820 ct state new drop")]);
     await joins(second, first);
+    await skep(first, "network", "check");
     await createOverlay(cluster, "back");
     await createGlobalWeb(cluster, "web", ["back"]);
     const [here, there] = await networkTasks(cluster, "web", 2, [first, second]);
