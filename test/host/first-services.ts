@@ -27,6 +27,12 @@ export function checkFirstService(hosts: () => Hosts): void {
     await debian12.run("skep service update --image nginx:1.28 --update-order start-first web");
     await debian12.run("skep service rollback web");
     assert.equal(await fetchFrom(debian12, "http://host2:8080/"), "1.27\n");
+    // Debian's kernels accept the rules for the metadata service. No packet is sent there.
+    for (const host of [debian12, debian13]) {
+      const rules = await host.run("nft list ruleset");
+      assert.match(rules, /169\.254\.169\.254[^}]*\}.* meta mark set 0x21000000/);
+      assert.match(rules, /reject with tcp reset/);
+    }
     // These machines have cgroup v2, whose files differ from those of v1.
     const top = "skep top --format '{{.CPUPerc}} {{.MemUsage}} {{.Connections}}'";
     const measured = /^\d+\.\d% [\d.]+[KM]iB \d+\.\d$/m;
