@@ -36,7 +36,7 @@ export class SwarmUsers {
   readonly #deps: SwarmUsersDeps;
   readonly #names: Set<string>;
   readonly #applying = new CoalescedRun(() => this.#apply());
-  #savedNameCount: number;
+  #savedText: string;
   /** Undefined while a manager is starting or locked. */
   #desired: Users | undefined;
   #report: LoginReport | undefined;
@@ -48,7 +48,7 @@ export class SwarmUsers {
     this.#deps = deps;
     const text = existsSync(deps.namesFile) ? readFileSync(deps.namesFile, "utf8") : "";
     this.#names = new Set(text.split("\n").filter(Boolean));
-    this.#savedNameCount = this.#names.size;
+    this.#savedText = text;
   }
 
   /** The login status for the node's description. Set only on a manager of a swarm that has had users. */
@@ -84,6 +84,16 @@ export class SwarmUsers {
   noteUnnamedUsers(): void {
     if (this.#names.size > 0) return;
     this.#names.add(unnamedUsers);
+    void this.#applying.request();
+  }
+
+  /**
+   * Forgets the users of an earlier swarm, once this host has created a new one. Leaving is not enough: it would make
+   * an administrator of everybody who has a certificate.
+   */
+  forgetEarlierSwarm(): void {
+    this.#names.clear();
+    for (const name of namesOf(this.#desired ?? noUsers)) this.#names.add(name);
     void this.#applying.request();
   }
 
@@ -137,11 +147,10 @@ export class SwarmUsers {
 
   async #write(desired: Users | undefined): Promise<LoginInfo | undefined> {
     const { account, namesFile } = this.#deps;
-    const names = [...this.#names];
+    const text = [...this.#names].join("\n");
     try {
-      if (names.length > this.#savedNameCount)
-        await writeFileAtomic(namesFile, names.join("\n"), 0o600);
-      this.#savedNameCount = names.length;
+      if (text !== this.#savedText) await writeFileAtomic(namesFile, text, 0o600);
+      this.#savedText = text;
     } finally {
       await account.syncAuthorizedKeys(desired?.users);
     }

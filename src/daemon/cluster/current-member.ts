@@ -70,6 +70,7 @@ export class CurrentMember {
         isNew: true,
       });
       this.#markStarted(member);
+      if (bootstrap) this.#deps.users.forgetEarlierSwarm();
       for (const warning of addressWarnings(member.state, networkInterfaces()))
         this.#deps.log.warn({}, warning);
       return member;

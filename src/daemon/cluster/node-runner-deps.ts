@@ -19,7 +19,10 @@ import type { StateDir } from "../state/state-dir.ts";
 export interface NodeRunnerDeps {
   readonly config: DaemonConfig;
   readonly stateDir: StateDir;
-  readonly users: Pick<SwarmUsers, "follow" | "noteUnnamedUsers" | "revokeAll" | "report">;
+  readonly users: Pick<
+    SwarmUsers,
+    "follow" | "forgetEarlierSwarm" | "noteUnnamedUsers" | "revokeAll" | "report"
+  >;
   readonly vault: KeyVault;
   readonly host: HostParts;
   readonly events: LocalEvents;

@@ -96,9 +96,10 @@ export class Gate {
     if (this.#clock.now() > (caller.untilMs ?? Infinity))
       throw new Refusal(`the certificate of ${caller.user} has expired; ask for a new one`);
     const isCutOff = known.isCutOff && !diagnosticRoutes.includes(pattern);
-    const notManager = notManagerError(backend.node.swarmState());
+    const swarm = backend.node.swarmState();
+    const [notManager, isInSwarm] = [notManagerError(swarm), swarm.state !== "inactive"];
     return {
-      ...resolvePermissions(caller, { ...known, isCutOff, policy, notManager }),
+      ...resolvePermissions(caller, { ...known, isCutOff, policy, notManager, isInSwarm }),
       rightsOfAllUsers: [...(policy?.values() ?? []), ...known.users.map(({ rights }) => rights)],
     };
   }

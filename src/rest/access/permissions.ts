@@ -30,6 +30,7 @@ export interface PermissionInputs extends KnownUsers {
   readonly policy: Policy | undefined;
   /** Set unless a manager runs here. */
   readonly notManager: Error | undefined;
+  readonly isInSwarm: boolean;
 }
 
 export function ownerOfKey(users: readonly User[], key: string): User | undefined {
@@ -52,6 +53,10 @@ export function resolvePermissions(
   if (swarmUser?.name === name && !isCutOff)
     return { rights: new Set([...swarmUser.rights, ...(fileRights ?? [])]), source: "swarm" };
   if (fileRights !== undefined) return { rights: fileRights, source: "file" };
+  if (via === "tls" && !inputs.isInSwarm && names.size > 0)
+    throw new Refusal(
+      `this host has left its swarm, whose users have no rights here now; run "skep swarm init" or "skep swarm join" as root on the host, or give ${name} rights in skepd's --access-file`,
+    );
   if (key !== undefined || names.has(name)) {
     // The caller is or was a swarm user, but cannot be confirmed as one now.
     if (notManager !== undefined) throw notManager;

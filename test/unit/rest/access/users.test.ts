@@ -134,6 +134,23 @@ describe("the users of the swarm at the API", () => {
     assert.match(await whoAmI("bob"), /access denied.*start skepd with --access-file/);
   });
 
+  it("keep a host closed after it has left, until it creates a new swarm", async () => {
+    local.start();
+    local.revokeAll();
+    const { swarm } = daemon.backend;
+    daemon.backend.swarm = { ...swarm, manager: false, state: "inactive" };
+    const readUsers = () => local.known();
+    api = new GuardedApi(daemon, "", { readPolicy: undefined, readUsers });
+    for (const name of ["root", "eve"])
+      assert.match(await whoAmI(name), /has left its swarm.*as root on the host/);
+    await until("the saved names", 10_000, async () => existsSync(namesFile));
+    daemon.backend.swarm = swarm;
+    local.forgetEarlierSwarm();
+    assert.match(await whoAmI("root"), /\["admin"\]/);
+    await until("no saved names", 10_000, async () => openLocal().known().names.size === 0);
+    await local.stop();
+  });
+
   it("leave no rights to a certificate with another name, until it is added", async () => {
     assert.match(await whoAmI("bbo"), /access denied.*skep user add bbo RIGHT/);
     assert.match(await whoAmI("uid=0", { via: "socket" }), /\["admin"\]/);
