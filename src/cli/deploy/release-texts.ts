@@ -1,3 +1,4 @@
+import { hiddenValue } from "../../api/syntax/diff-values.ts";
 import type { ReleaseJson, ReleaseServiceJson } from "../../api/wire/release.ts";
 import { compareSpecs, type FieldChange } from "../../project/plan/compare-specs.ts";
 import { changesBetween } from "../../project/plan/object-changes.ts";
@@ -126,6 +127,17 @@ export function releaseDiffText(from: ReleaseJson, to: ReleaseJson): string {
       ];
     })
     .join("\n");
+}
+
+/** Says which services have values that the server has hidden, so that their diff may be incomplete. "" if none has. */
+export function uncomparedText(from: ReleaseJson, to: ReleaseJson): string {
+  const names = to.Services.filter(
+    ({ Name, Spec }) =>
+      JSON.stringify(Spec ?? null).includes(hiddenValue) &&
+      from.Services.some((service) => service.Name === Name && service.Spec),
+  ).map(({ Name }) => Name);
+  if (from.Number === to.Number || names.length === 0) return "";
+  return `the hidden values of ${names.join(", ")} were not compared, and may differ; comparing them needs the right env=${to.Stack}`;
 }
 
 /** Lists the manual changes made after a release, with their authors. */

@@ -21,6 +21,7 @@ import {
   manualChangeLines,
   releaseDetailsText,
   releaseDiffText,
+  uncomparedText,
 } from "./release-texts.ts";
 import { addRollback, parseReleaseNumber } from "./rollback.ts";
 import { readOutageMessages } from "./serving.ts";
@@ -64,8 +65,11 @@ export async function diffReleases(
   for (const line of between.toReversed().flatMap(manualChangeLines)) session.print(line);
   session.printJson?.(changesBetween(before, after));
   const text = releaseDiffText(before, after);
-  session.print(text === "" ? "no changes" : redactDiff(text, flags));
-  if (text !== "") process.exitCode = changesExitCode;
+  const uncompared = uncomparedText(before, after);
+  if (text !== "") session.print(redactDiff(text, flags));
+  else if (uncompared === "") session.print("no changes");
+  if (uncompared !== "") session.warn(uncompared);
+  if (text !== "" || uncompared !== "") process.exitCode = changesExitCode;
 }
 
 async function history(

@@ -66,7 +66,11 @@ async function readDetails(
   stack: string,
 ): Promise<Omit<StackVariables, "variables">> {
   // Reading a release's inputs requires the right to deploy the stack.
-  if (!(await mayDeploy(session, stack))) return {};
+  if (!(await mayDeploy(session, stack))) {
+    const services = await listStackServices(session, stack);
+    const env = services.flatMap(({ Spec }) => Spec.TaskTemplate?.ContainerSpec?.Env ?? []);
+    return { envNames: env.map((variable) => variable.replace(/=.*/s, "")) };
+  }
   const [values, releases, stackServices, capabilities] = await Promise.all([
     session.client.variables.values(stack),
     session.client.releases.list(stack),

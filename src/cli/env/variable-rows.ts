@@ -2,9 +2,11 @@ import type { StoredJson, VariableJson } from "../../api/wire/variables.ts";
 import { byText, groupBy } from "../../base/lists.ts";
 import type { RunningVariable } from "../../project/variables/recorded/running-variables.ts";
 
-/** What `skep env ls` knows about a stack. Only users who may deploy it can read more than `variables`. */
+/** What `skep env ls` knows about a stack. Only users who may deploy it can read more than names. */
 export interface StackVariables {
   readonly variables: readonly VariableJson[];
+  /** The names in the services' environments, for a user who cannot read `running`. */
+  readonly envNames?: readonly string[];
   readonly stored?: StoredJson;
   readonly running?: readonly RunningVariable[];
   /** By variable: the services that do not yet run with its stored value. */
@@ -25,6 +27,7 @@ export interface VariableRow {
 /** One row for each variable that is stored, running or pending, sorted by name. */
 export function variableRows({
   variables,
+  envNames = [],
   stored,
   running = [],
   pending,
@@ -33,6 +36,7 @@ export function variableRows({
   const usesByName = groupBy(running, ({ name }) => name);
   const names = new Set([
     ...variables.map(({ Name }) => Name),
+    ...envNames,
     ...marks.keys(),
     ...usesByName.keys(),
     ...(pending?.keys() ?? []),

@@ -68,3 +68,14 @@ table("the source that `env ls` shows", rowOf, {
   "is unknown without the compose files": [{ name: "MODE", hasNoCompose: true }, "not recorded | "],
   "is missing for an unused line": [{ name: "X", files: { ".env": "X=1" } }, "no row"],
 });
+
+table(
+  "the rows for a reader",
+  (envNames: string[]) => variableRows({ variables: [], envNames }).map(({ name }) => name),
+  {
+    "have each name of the services' environments once": [
+      ["PW", "MODE", "PW"],
+      ["MODE", "PW"],
+    ],
+  },
+);
