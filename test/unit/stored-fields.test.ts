@@ -19,6 +19,7 @@ const rules: Record<string, Rule> = {
   "Service.blocksMetadataByDefault": {
     ifLost: "the service reaches the metadata service, as in that release, and the doctor names it",
   },
+  "Cluster.removedBuilds": { ifLost: "any deployer may run those images, as in that release" },
   "HostAddresses.defaultIp": { ifLost: "the node reports it again in its next session" },
   "Task.blocksMetadata": { ifLost: "the task reaches the metadata service, as in that release" },
 };

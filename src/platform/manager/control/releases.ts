@@ -19,6 +19,7 @@ import { dataFindings } from "../guard/data-findings.ts";
 import { guardedState, plannedByRelease } from "../guard/guarded-state.ts";
 import { sourceFindings } from "../guard/source-findings.ts";
 import { ClusterImageInventory, canServe } from "../images/image-inventory.ts";
+import { buildsOf, distinctBuilds, removeRelease } from "../images/removed-builds.ts";
 import { acceptRelease } from "../releases/accept.ts";
 import { markReleaseFailed } from "../releases/apply-move.ts";
 import { progressOf } from "../releases/progress.ts";
@@ -130,7 +131,7 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
     },
     async removeReleases({ stack }) {
       await store.update((tx) => {
-        for (const { id } of releasesOf(tx, stack)) tx.remove("release", id);
+        for (const release of releasesOf(tx, stack)) removeRelease(tx, release);
       });
       return {};
     },
@@ -158,11 +159,16 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
 }
 
 function buildsOfAllStacks(view: StoreView, imageInventory: ClusterImageInventory): BuiltImage[] {
-  const builds = [...view.all("release")].flatMap(({ stack, steps }) =>
-    steps.flatMap(({ buildKey: key, image: reference }) => (key ? { stack, key, reference } : [])),
-  );
-  return lastOfEach(builds, ({ stack, reference }) => `${stack} ${reference}`).map((build) => {
-    const copies = imageInventory.find(view.all("node"), imageKey(build.reference).digest);
+  const copiesOf = (reference: string) =>
+    imageInventory.find(view.all("node"), imageKey(reference).digest);
+  // Once a removed stack's image is gone, its name is free.
+  const removed = view.cluster()?.removedBuilds?.builds ?? [];
+  const builds = [
+    ...removed.filter(({ reference }) => copiesOf(reference).length > 0),
+    ...[...view.all("release")].flatMap(buildsOf),
+  ];
+  return distinctBuilds(builds).map((build) => {
+    const copies = copiesOf(build.reference);
     const tags = new Set(copies.flatMap(({ image }) => image.tags.map(({ name }) => name)));
     return { ...build, architecture: "", tags: [...tags] };
   });

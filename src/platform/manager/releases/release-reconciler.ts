@@ -4,6 +4,7 @@ import { stackOfTask } from "../../../model/volumes/foreign-task.ts";
 import type { StoreEvent } from "../../../store/objects.ts";
 import type { Decision, Reconciler } from "../../../store/reconcile-loop.ts";
 import type { StoreView, Transaction } from "../../../store/store-view.ts";
+import { removeRelease } from "../images/removed-builds.ts";
 import type { RouteResponses } from "../traffic/route-responses.ts";
 import { applyMove } from "./apply-move.ts";
 import { nextMove } from "./next-move.ts";
@@ -64,7 +65,7 @@ function deleteIfStackGone(view: StoreView, stack: string, nowMs: number): Decis
   if (releases[0] === undefined || !isStackGone(view, stack)) return { changes: [] };
   const wakeAtMs = timestampMs(releases[0].endedAt) + orphanRetentionMs;
   if (nowMs < wakeAtMs) return { changes: [], wakeAtMs };
-  return { changes: releases.map((release) => (tx) => tx.remove("release", release.id)) };
+  return { changes: releases.map((release) => (tx) => removeRelease(tx, release)) };
 }
 
 function stackOfEvent(event: StoreEvent): string {

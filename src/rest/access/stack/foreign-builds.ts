@@ -5,7 +5,7 @@ import { imageKey } from "../../../model/images/image-key.ts";
 import type { ClusterApi } from "../../backend/cluster-api.ts";
 import type { Deployer } from "./deployer.ts";
 
-/** The images that only stacks of other users have built, as their releases record. */
+/** The images that only stacks of other users have built, also stacks that have been removed. */
 export async function readForeignBuilds(
   cluster: ClusterApi,
   deployer: Deployer,

@@ -16,6 +16,7 @@ import { RoutedHosts } from "../../certificates/routed-hosts.ts";
 import { cloneReading } from "../../data/volumes/clone-readers.ts";
 import { planRemoval } from "../../data/volumes/remove-volumes.ts";
 import { putVolume } from "../../data/volumes/volume-reconciler.ts";
+import { removeRelease } from "../../images/removed-builds.ts";
 import { removeVariables } from "../variables/stored.ts";
 import { servicesOfStack, withSpecs } from "./admit.ts";
 import { volumesOwnedByStack } from "./own-volumes.ts";
@@ -80,7 +81,8 @@ function planStops(
   const services = servicesOfStack(view, expiry.id);
   const specs = services.flatMap(({ spec }) => spec ?? []);
   if (specs.length > 0) changes.push((tx) => tx.update("expiry", withSpecs(tx, expiry, specs)));
-  for (const { id } of releasesOf(view, expiry.id)) changes.push((tx) => tx.remove("release", id));
+  for (const release of releasesOf(view, expiry.id))
+    changes.push((tx) => removeRelease(tx, release));
   for (const { id } of services) changes.push((tx) => remove.service(tx, id, nowMs));
   for (const task of tasks.filter((candidate) => candidate.spec?.oneOff && shouldRun(candidate)))
     changes.push((tx) => tx.update("task", { ...task, desiredState: "SHUTDOWN" }));
