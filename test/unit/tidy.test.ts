@@ -168,6 +168,8 @@ const matchesMessage = [
 ];
 /** These read stored texts, dockerd, the kernel, Node, libraries and other programs. */
 const mayMatchMessages = [
+  // Redacts the texts of other programs.
+  "rest/access/values/redact-message.ts",
   "platform/manager/monitoring/history/store/segment-files.ts",
   "api/syntax/reasons/from-texts.ts",
   "store/migrations/reason-texts.ts",

@@ -21,7 +21,7 @@ export function blocksMetadata({ spec, blocksMetadataByDefault = false }: Subjec
 
 /**
  * The default that a write records. A service that was stored without one gets it when an update removes its label, so
- * that only a rollback restores the access.
+ * that only the undoing of a failed update restores the access.
  */
 export function metadataDefaultOf(
   spec: ServiceSpec | null,
@@ -40,6 +40,20 @@ export function servicesWithImplicitAccess(services: Iterable<Service>): string[
     .filter(({ spec }) => labelOf(spec) === undefined && !usesHostNetwork(spec?.task))
     .map(nameOf)
     .sort(byText);
+}
+
+/** Whether an administrator has given the spec access to the metadata service. */
+export function allowsMetadata(spec: ServiceSpec | null): boolean {
+  return labelOf(spec) === "true";
+}
+
+/** Gives `spec` the label that `source` has, or none if that has none. */
+export function withMetadataLabelOf(source: ServiceSpec | null, spec: ServiceSpec): ServiceSpec {
+  if (!spec.task?.container) return spec;
+  const { [cloudMetadataLabel]: _replaced, ...others } = spec.task.container.labels;
+  const value = labelOf(source);
+  const labels = value === undefined ? others : { ...others, [cloudMetadataLabel]: value };
+  return { ...spec, task: { ...spec.task, container: { ...spec.task.container, labels } } };
 }
 
 /** Omits the label if it closes the service, which needs no right. */

@@ -146,7 +146,7 @@ describe("the cloud's metadata service", function () {
     assert.match(await fetchFrom("old"), refused);
     assert.doesNotMatch(await notes(), /metadata/);
     await run("service rollback -q old");
-    assert.match(await fetchFrom("old"), /credentials/);
+    assert.match(await fetchFrom("old"), refused);
   });
 
   // Effect of dockerd: allow-build-cloud-metadata

@@ -19,6 +19,7 @@ import { dataFindings } from "../guard/data-findings.ts";
 import { guardedState } from "../guard/guarded-state.ts";
 import { restoreWarnings } from "../health/forecast/policy-warnings.ts";
 import { admitSpec } from "../monitoring/autoscaler/admit-spec.ts";
+import { keepClosed } from "../releases/keep-closed.ts";
 import { recordManualChange } from "../releases/manual-changes.ts";
 import { checkRouteClaims } from "../routes/claims.ts";
 import { routeProtections } from "../routes/protections/admission.ts";
@@ -92,6 +93,7 @@ const manualChanges: Admission = {
 
 /** Compares the cluster before and after a write to find harmful effects, such as a site losing its route. */
 const changeGuard: Admission = {
+  adjustRollback: keepClosed,
   beginComparison(tx, previous, nowMs) {
     const before = guardedState(tx);
     return (isRollback) => {

@@ -4,9 +4,10 @@ import { isAccepted } from "../../../manager/control/guarded-update.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { keepProtections } from "../routes/protections/keep-protections.ts";
 import type { Content } from "./content.ts";
+import { keepClosed } from "./keep-closed.ts";
 import { otherServices } from "./plan-steps.ts";
 
-/** Adjusts a rollback so that sites keep their protections, with a warning for each. */
+/** Adjusts a rollback so that sites keep their protections and nothing closed is reopened, with a warning for each. */
 export function withSiteProtections(
   view: StoreView,
   content: Content,
@@ -20,11 +21,15 @@ export function withSiteProtections(
       .filter(({ name }) => !request.keptServices.includes(name))
       .map(({ name, spec }) => [name, spec]),
   );
-  const { specs, warnings } = keepProtections(view, restored, (name) => isAccepted(request, name));
-  const services = content.services.map((step) => ({
-    ...step,
-    spec: specs.get(step.name) ?? step.spec,
-  }));
+  const isAnswered = (name: string) => isAccepted(request, name);
+  const { specs, warnings } = keepProtections(view, restored, isAnswered);
+  const services = content.services.map((step) => {
+    const spec = specs.get(step.name);
+    if (!spec) return step;
+    const closed = keepClosed(view, spec, isAnswered);
+    warnings.push(...closed.warnings);
+    return { ...step, spec: closed.spec };
+  });
   return { content: { ...content, services }, warnings };
 }
 

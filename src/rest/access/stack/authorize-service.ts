@@ -7,6 +7,7 @@ import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { UpdateServiceRequestInput } from "../../../gen/skep/UpdateServiceRequest.ts";
 import { findForeignBuild } from "../../../model/images/foreign-builds.ts";
 import { withStoredLogin } from "../../../model/images/stored-login.ts";
+import { withMetadataLabelOf } from "../../../model/networks/cloud-metadata.ts";
 import { hostNetwork } from "../../../model/networks/host-network.ts";
 import { specName } from "../../../model/object-name.ts";
 import { filesOfRoutes, type RouteFile } from "../../../model/routes/route-options.ts";
@@ -137,7 +138,9 @@ export async function authorizeUpdate(
     const rollbackTo = Number(request.rollbackTo ?? 0);
     const restored =
       rollbackTo > 0 ? specOfRevision(service, rollbackTo) : specAfterRollback(service);
-    if (restored !== null) await authorizeSpec(cluster, deployer, restored);
+    // The leader lets no rollback open the metadata service.
+    if (restored !== null)
+      await authorizeSpec(cluster, deployer, withMetadataLabelOf(null, restored));
     // The outcome of a scaling changes the target, but not the version that the request names.
     return { ...pinned, authorizedTarget: rollbackTo || revisionHistoryOf(service).target };
   }
@@ -175,7 +178,7 @@ async function authorizeImage(
   if (image === "" || names.runsImage(image)) return;
   const stack = findForeignBuild(await readForeignBuilds(cluster, deployer), image)?.stack;
   if (stack === undefined) return;
-  const action = `run an image that the stack ${stack} has built in ${specName(spec)}`;
+  const action = `run an image that the stack ${stack} has built in ${specName(spec)}; an administrator can share it with a second tag`;
   deployer.require([{ right: `deploy=${stack}`, action }]);
 }
 

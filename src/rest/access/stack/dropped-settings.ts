@@ -1,12 +1,14 @@
 import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import { allowsMetadata, cloudMetadataLabel } from "../../../model/networks/cloud-metadata.ts";
 import { specName } from "../../../model/object-name.ts";
 import { droppedConfinement } from "../../../model/privileges/security-names.ts";
 import { type RequiredRight, requiresAdmin } from "../refusal.ts";
 
 /**
  * The rights required to take away what only an administrator can put back, if the service would then run on other data
- * or with less confinement. Giving up a privilege requires none.
+ * or with less confinement. Giving up a privilege requires none, but the cloud's instance role must be given up
+ * explicitly, since a service that lacks it may start and fail only later.
  */
 export function* rightsForDropping(
   before: ServiceSpec,
@@ -25,6 +27,10 @@ export function* rightsForDropping(
   }
   for (const { name, isProfile } of droppedConfinement(old, next))
     if (isProfile) yield toDrop(`the ${name} profile`);
+  if (allowsMetadata(before) && next?.labels[cloudMetadataLabel] === undefined)
+    yield requiresAdmin(
+      `remove the container label ${cloudMetadataLabel} from ${specName(before)}; set it to "true" to keep the cloud's instance role, or to "false" to give it up`,
+    );
 }
 
 function isAdminMount({ type, volume }: Mount): boolean {

@@ -10,9 +10,10 @@ import type { NetworkSpecInput } from "../../../gen/skep/NetworkSpec.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import { defaultCapabilities } from "../../../model/containers/default-capabilities.ts";
 import { defaultVxlanPort, workerImagePort } from "../../../model/defaults.ts";
-import { withoutClosingLabel } from "../../../model/networks/cloud-metadata.ts";
+import { cloudMetadataLabel, withoutClosingLabel } from "../../../model/networks/cloud-metadata.ts";
 import { defaultWireguardPort } from "../../../model/networks/encrypted-network.ts";
 import { hostNetwork } from "../../../model/networks/host-network.ts";
+import { specName } from "../../../model/object-name.ts";
 import { adminPrivilegeKeys } from "../../../model/privileges/task-privileges.ts";
 import { confinedOptionLabels } from "../../../model/task-options.ts";
 import { serviceSpecJson } from "../../translate/services/service-spec.ts";
@@ -83,6 +84,7 @@ function* rightsForValues(spec: ServiceSpec, names: StackNames): Iterable<Requir
   // harmless as a tmpfs mount.
   const { [privilegeLabels.shm_size]: _shmSize, ...labels } = container.labels;
   for (const label of confinedOptionLabels) delete labels[label];
+  if (names.hasMetadataAccess(specName(spec))) delete labels[cloudMetadataLabel];
   yield* rightsForLabels("containers", withoutClosingLabel(labels));
   for (const name of container.capabilityAdd) {
     // Hardened services drop all capabilities, and add some of the default ones again.

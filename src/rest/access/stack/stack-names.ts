@@ -2,6 +2,7 @@ import { stackLabel } from "../../../api/syntax/stack-label.ts";
 import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { VolumeInfo } from "../../../gen/skep/VolumeInfo.ts";
+import { allowsMetadata } from "../../../model/networks/cloud-metadata.ts";
 import { specName } from "../../../model/object-name.ts";
 import { declaredOwnerOf } from "../../../model/volumes/owner.ts";
 import { type RequiredRight, requiresAdmin } from "../refusal.ts";
@@ -54,6 +55,11 @@ export class StackNames {
   /** Whether one of the deployer's services has exactly this image. */
   runsImage(image: string): boolean {
     return this.#ownServices.some(({ task }) => task?.container?.image === image);
+  }
+
+  /** Whether the deployer's service of this name has been allowed to reach the cloud's metadata service. */
+  hasMetadataAccess(name: string): boolean {
+    return this.#ownServices.some((spec) => specName(spec) === name && allowsMetadata(spec));
   }
 
   /** Whether a service is in a stack of somebody else. */

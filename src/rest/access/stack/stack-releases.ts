@@ -123,10 +123,13 @@ async function findServicesToKeep(
   names: StackNames,
 ): Promise<string[]> {
   const privileged = steps.filter(
-    ({ action, before }) =>
+    ({ action, spec, before }) =>
       (action === "STEP_UPDATE" || action === "STEP_RECORD") &&
       before !== null &&
-      !deployer.has([...rightsForService(before, names)]),
+      !deployer.has([
+        ...rightsForService(before, names),
+        ...(spec ? rightsForDropping(before, spec) : []),
+      ]),
   );
   if (privileged.length === 0) return [];
   const lastSuccessful = (await cluster.listReleases({ stack })).releases.find(hasSucceeded);

@@ -3,6 +3,7 @@ import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import type { ReleaseCreatedJson, ReleaseJson } from "../../../../src/api/wire/release.ts";
 import type { ServiceJson } from "../../../../src/api/wire/service.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
+import { cloudMetadataLabel } from "../../../../src/model/networks/cloud-metadata.ts";
 import { releaseWrites } from "../../../../src/platform/manager/control/release-writes.ts";
 import { releaseReconciler } from "../../../../src/platform/manager/releases/release-reconciler.ts";
 import { completeObject } from "../../../../src/store/object-codecs.ts";
@@ -222,6 +223,35 @@ describe("the releases of a deployer", () => {
     });
     await release("root", using([]));
     await release("ci", using(["A=1"]));
+  });
+
+  it("may not run a removed stack's build while a node has the image", async () => {
+    const id = `sha256:${"ab".repeat(32)}`;
+    const built = service("bank_web", { Image: `bank-web@${id}` });
+    const Spec = { ...built.Spec, ...of("bank_web", "bank") };
+    await release("root", { Services: [{ Spec, BuildKey: "k" }] }, "POST /stacks/bank/releases");
+    await api.allowed("root", "DELETE /services/bank_web");
+    await api.allowed("root", "DELETE /stacks/bank/releases");
+    const body = { Services: [service("shop_web", { Image: "bank-web" })] };
+    await api.allowed("ci", `${deploy}/dry-run`, body);
+    const description = { images: { images: [{ id, tags: [{ name: "bank-web:latest" }] }] } };
+    daemon.memory.seed("node", completeObject("node", { id: "holder", description }));
+    assert.equal(await api.missingRight("ci", deploy, body), "deploy=bank");
+  });
+
+  it("keep the metadata service closed in a rollback, and say so", async () => {
+    const labelled = (value: string, ...Env: string[]) => ({
+      Services: [service("shop_web", { Labels: { [cloudMetadataLabel]: value }, Env })],
+    });
+    await release("root", labelled("true"));
+    await release("ci", labelled("true", "A=1"));
+    const omitting = { Services: [service("shop_web", { Env: ["A=2"] })] };
+    assert.equal(await api.missingRight("ci", deploy, omitting), "admin");
+    await release("ci", labelled("false", "A=2"));
+    const { Warnings } = await release("ci", {}, "POST /stacks/shop/rollback");
+    assert.match(Warnings.join(), /shop_web still cannot reach/);
+    const { Env, Labels } = (await inspect("shop_web")).Spec.TaskTemplate?.ContainerSpec ?? {};
+    assert.deepEqual([Env, Labels?.[cloudMetadataLabel]], [["A=1"], "false"]);
   });
 
   it("cannot claim a public image as a build", async () => {
