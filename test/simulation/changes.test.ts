@@ -34,6 +34,7 @@ describe("the commands of a team in the simulator", function () {
           "clear",
           "rollback",
           "held migration",
+          "rotated copy",
         ],
         ...["correct", "split at the comma", "misspelled option", "misspelled key"],
       ],

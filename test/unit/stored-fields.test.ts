@@ -20,6 +20,7 @@ const rules: Record<string, Rule> = {
     ifLost: "the service reaches the metadata service, as in that release, and the doctor names it",
   },
   "Cluster.removedBuilds": { ifLost: "any deployer may run those images, as in that release" },
+  "InputFile.coOwners": { ifLost: "the guard asks once more about a checkout's private env file" },
   "HostAddresses.defaultIp": { ifLost: "the node reports it again in its next session" },
   "Task.blocksMetadata": { ifLost: "the task reaches the metadata service, as in that release" },
 };

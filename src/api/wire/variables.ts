@@ -129,6 +129,8 @@ export interface InputFileJson {
   readonly Owner: string;
   /** By variable: the source of each line whose source is not `Owner`. */
   readonly LineOwners?: ValuesJson;
+  /** The checkouts that have deployed all of these values from their own copy, although others supply some of them. */
+  readonly CoOwners?: readonly string[];
   /** The variables that `Text` omits, because the deploy did not use them or an import overrode them. */
   readonly OmittedNames?: readonly string[];
 }

@@ -1,7 +1,12 @@
 import { join, resolve } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import type { InputFileJson, InputsJson } from "../../api/wire/variables.ts";
+import { isSameCheckout } from "../checkout/checkout.ts";
 import { isDotenvFile, unexpandedValuesIn } from "./env-texts.ts";
 import { gitOwner, ownerOfLine } from "./sources.ts";
+
+/** Above this number, a file's earliest co-owner is dropped, until it deploys the file again. */
+const coOwnersMax = 20;
 
 /** Looks up a file that the last deploy recorded. */
 export type FindPrevious = (kind: string, path: string) => InputFileJson | undefined;
@@ -35,7 +40,7 @@ export function fileFinder(
  * the checkout that last changed its value. `localFiles` are the files that this checkout has.
  */
 export function withLineOwners(
-  { LineOwners: _, ...file }: InputFileJson,
+  { LineOwners: _, CoOwners: __, ...file }: InputFileJson,
   previous: InputFileJson | undefined,
   localFiles: readonly InputFileJson[],
   checkout: LocalCheckout,
@@ -61,7 +66,39 @@ export function withLineOwners(
   const Owner =
     [checkout.owner, previous?.Owner ?? ""].find((owner) => all.includes(owner)) ?? all[0] ?? "";
   const others = owners.filter(([, owner]) => owner !== Owner);
-  return { ...file, Owner, ...(others.length > 0 && { LineOwners: Object.fromEntries(others) }) };
+  const owned = {
+    ...file,
+    Owner,
+    ...(others.length > 0 && { LineOwners: Object.fromEntries(others) }),
+  };
+  const CoOwners = previous ? coOwnersOf(owned, previous, copies, checkout.owner) : [];
+  return { ...owned, ...(CoOwners.length > 0 && { CoOwners }) };
+}
+
+// A change of the values makes all other copies stale. A newcomer's change does not make it a co-owner, because its
+// answer to the guard covers only that change.
+function coOwnersOf(
+  file: InputFileJson,
+  previous: InputFileJson,
+  copies: readonly { readonly values: ReadonlyMap<string, string> }[],
+  deployer: string,
+): readonly string[] {
+  const { CoOwners: before = [], Owner, LineOwners = {} } = previous;
+  if (copies.length === 0) return before;
+  const isDeployer = (name: string) => isSameCheckout(name, deployer);
+  const values = unexpandedValuesIn(file.Text);
+  const isUnchanged = isDeepStrictEqual(values, unexpandedValuesIn(previous.Text));
+  const kept = isUnchanged ? before : [];
+  const isKnown = [Owner, ...Object.values(LineOwners), ...before].some(isDeployer);
+  // The recorded text may have lines of another copy, where the store overrides this one's.
+  const hasAllValues = [...values].every(([name, value]) =>
+    copies.some((copy) => copy.values.get(name) === value),
+  );
+  const isShared = [...values.keys()]
+    .map((name) => ownerOfLine(file, name))
+    .some((owner) => owner !== gitOwner && !isDeployer(owner));
+  const joins = isShared && hasAllValues && (isUnchanged || isKnown) && !kept.some(isDeployer);
+  return joins ? [...kept, deployer].slice(-coOwnersMax) : kept;
 }
 
 // The recorded "dotenv" file is merged from all files that interpolate the compose files.

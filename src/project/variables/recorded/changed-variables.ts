@@ -1,15 +1,15 @@
 import { relative } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import type { InputsJson } from "../../../api/wire/variables.ts";
+import type { InputFileJson, InputsJson } from "../../../api/wire/variables.ts";
 import { scopedName } from "../../names.ts";
 import type { Finding } from "../../undo-checks/finding.ts";
 import { dotenvsOf, isDotenvFile, isEnvFile, valuesIn, withoutNames } from "../env-texts.ts";
 import { envFilePathsOf } from "../read-inputs.ts";
 import { fileFinder } from "../record-owners.ts";
 import {
-  type Cause,
   causeOf,
   type Deployer,
+  isAboutOwnFile,
   isShadowed,
   type VariableChange,
   variableFindings,
@@ -94,8 +94,6 @@ export function changedVariables(
   ];
   // The release stores this checkout's files for all services, also for those that it skips. So they are always compared
   // with the last deploy's.
-  const isAboutOwnFile = ({ cause }: { cause: Cause | undefined }) =>
-    cause === "new-source" || cause === "overwritten";
   const isWhole = earlier.length === 0 && all.every((name) => deployed.includes(name));
   const ofAll = isWhole ? changes : findChanges({ inputs: lastInputs, services: all });
   const reported = [
@@ -116,8 +114,8 @@ export function changedVariables(
   };
 }
 
-// The stack has had a private file if it supplies a running value. A checkout that nobody shares the stack with may bring
-// any file.
+// The stack has had a private file if it supplies a running value, or is a co-owner's copy of one that does. A checkout
+// that nobody shares the stack with may bring any file.
 function deployerOf(
   { is, isSole, exists }: DeployingCheckout,
   previous: InputsJson,
@@ -132,20 +130,24 @@ function deployerOf(
   const { model, inputs } = reading;
   // Every checkout has a build token of its own.
   const tokens = model.services.flatMap((service) => secretVariables(model, service));
-  const running = [referenceScope(previous, reading), ...envFileScopes(previous, reading, services)]
-    .flatMap(({ before, oldFiles }) =>
-      namesIn(oldFiles)
-        .filter((name) => isProjectVariable(name) && !tokens.includes(name))
-        .flatMap((name) => before(name)[0]?.source ?? []),
-    )
-    .flatMap((source) => (source.kind === "private" && is(source.checkout) ? source.path : []));
+  const scopes = [referenceScope(previous, reading), ...envFileScopes(previous, reading, services)];
+  const running = scopes.flatMap(({ before, oldFiles }) =>
+    namesIn(oldFiles)
+      .filter((name) => isProjectVariable(name) && !tokens.includes(name))
+      .flatMap((name) => before(name)[0]?.source ?? [])
+      .filter((source) => source.kind === "private")
+      .filter(({ checkout, path }) => is(checkout) || isCoOwner(is, copyAt(oldFiles, path)))
+      .map(({ path }) => path),
+  );
   const pathsIn = ({ Files }: InputsJson) => Files.filter(isEnvFile).map(({ Path }) => Path);
   // Pipes and temporary files, which are outside of the project, get a new path each time.
   const isOutside = (path: string) => path.startsWith("../");
   const isRenamed = (from: string, to: string) =>
     !pathsIn(previous).includes(to) && (!exists(from) || (isOutside(from) && isOutside(to)));
-  const renamed = previous.Files.flatMap(({ Path, Owner }) =>
-    is(Owner) && !pathsIn(inputs).includes(Path) ? Path : [],
+  const renamed = previous.Files.flatMap((file) =>
+    (is(file.Owner) || isCoOwner(is, file)) && !pathsIn(inputs).includes(file.Path)
+      ? file.Path
+      : [],
   );
   return {
     is,
@@ -153,7 +155,18 @@ function deployerOf(
   };
 }
 
-function changesIn({ names, before, after, files }: Scope, deployer: Deployer): Change[] {
+function isCoOwner(is: Deployer["is"], file: InputFileJson | undefined): boolean {
+  return file?.CoOwners?.some(is) ?? false;
+}
+
+function copyAt(
+  files: readonly EnvFileCopy[],
+  path: string | undefined,
+): InputFileJson | undefined {
+  return files.find((file) => file.path === path)?.copy;
+}
+
+function changesIn({ names, before, after, oldFiles, files }: Scope, deployer: Deployer): Change[] {
   return names.flatMap((name) => {
     const [old, now] = [before(name)[0], after(name)[0]];
     if (old?.value === now?.value) return [];
@@ -175,6 +188,7 @@ function changesIn({ names, before, after, files }: Scope, deployer: Deployer): 
       from,
       to,
       ownFile: isOwnValue ? to.path : lackingFile,
+      isCoOwned: isCoOwner(deployer.is, copyAt(oldFiles, oldPath)),
       oldValue: old?.value,
       unreadFile: oldPath && !file && to?.kind !== "shell" ? oldPath : undefined,
     };

@@ -45,12 +45,13 @@ function projectInputsJson(inputs: Omit<ServiceInputs, "services">): ProjectInpu
     Shell: inputs.shell,
     Folder: inputs.folder,
     Profiles: inputs.profiles,
-    Files: inputs.files.map(({ kind, path, text, owner, lineOwners, omittedNames }) => ({
+    Files: inputs.files.map(({ kind, path, text, owner, lineOwners, coOwners, omittedNames }) => ({
       Kind: kind,
       Path: path,
       Text: text,
       Owner: owner,
       ...(Object.keys(lineOwners).length > 0 && { LineOwners: lineOwners }),
+      ...(coOwners.length > 0 && { CoOwners: coOwners }),
       ...(omittedNames.length > 0 && { OmittedNames: omittedNames }),
     })),
   };
@@ -113,6 +114,7 @@ function readProjectInputs(json: JsonObject): Omit<ServiceInputs, "services"> {
       text: file.text("Text"),
       owner: file.text("Owner"),
       lineOwners: file.textMap("LineOwners"),
+      coOwners: file.texts("CoOwners"),
       omittedNames: readNames(file, "OmittedNames"),
     })),
   };

@@ -5,6 +5,8 @@ import { accessRule, type SourcesAction } from "./scenario.ts";
 
 // Each value begins with its origin: "git", "live" (production's `.env`), "set", "dev" (a colleague's `.env`) or "shell".
 
+const liveFile = /^\.env of .*(owner|ci)$/;
+
 export interface Production {
   readonly env: Values;
   /** The route of the web service with its options, or "". */
@@ -33,9 +35,12 @@ export function checkValues(before: Production, after: Production, request: Requ
   }
 }
 
-/** A deploy brings the first development value only with an answer that names its file. */
+/** A development value needs an answer that names its file, if it is the first one or replaces one of production's. */
 export function checkAnswered(before: Production, after: Production, line: string): void {
-  if (runsFrom(before, "dev") || !runsFrom(after, "dev")) return;
+  const replacesLive = Object.entries(after.env).some(
+    ([name, value]) => value.startsWith("dev") && before.env[name]?.startsWith("live"),
+  );
+  if (!replacesLive && (runsFrom(before, "dev") || !runsFrom(after, "dev"))) return;
   assert.match(
     line,
     /--accept values:\.env/,
@@ -43,15 +48,38 @@ export function checkAnswered(before: Production, after: Production, line: strin
   );
 }
 
-/** By default, a deploy is refused only for a private file, and not for one that supplies production. */
+/** Who is refused, and what runs at the time. */
+export interface Refusal {
+  readonly refuses: boolean;
+  readonly user: User;
+  readonly production: Production;
+  /** The source of each running variable. */
+  readonly sources: Values;
+  /** Whether CI has a `.env`, and whether it has deployed all running values from it. */
+  readonly ciCopy: "none" | "new" | "deployed";
+}
+
+/** By default, a deploy is refused only for a private file that is new, or that overrides another checkout's. */
 export function checkRefusal(
   flags: string,
-  { refuses, user, production }: { refuses: boolean; user: User; production: Production },
+  { refuses, user, production, sources, ciCopy }: Refusal,
 ): void {
   if (refuses) return;
   assert.equal(flags, "--accept values:.env", "a harmless command is refused");
-  const isNewSource = user === "owner" || (user === "colleague" && !runsFrom(production, "dev"));
-  assert.ok(isNewSource, `a known source is refused: ${user}`);
+  const isShared = Object.values(sources).some((source) => liveFile.test(source));
+  const mayBeAsked = {
+    owner: true,
+    colleague: isShared || !runsFrom(production, "dev"),
+    ci: ciCopy === "new",
+  };
+  assert.ok(mayBeAsked[user], `a known source is refused: ${user}`);
+}
+
+/** Whether all of these values run, and come from a checkout's copy of production's `.env`. */
+export function runsFile(file: Values, { env }: Production, sources: Values): boolean {
+  return Object.entries(file).every(
+    ([name, value]) => env[name] === value && liveFile.test(sources[name] ?? ""),
+  );
 }
 
 /** Clearing the store never brings a development value that has not run before. `everRan` has entries `NAME=value`. */
@@ -88,7 +116,7 @@ export function checkMigrations(before: Production, after: Production, { kind }:
 export function checkListing({ env }: Production, sources: Values): void {
   const patterns: Record<string, RegExp> = {
     git: /^defaults\.env in Git$/,
-    live: /^the imported \.env$|^\.env of .*owner$/,
+    live: /^the imported \.env$|^\.env of .*(owner|ci)$/,
     set: /^the store$/,
     dev: /^\.env of .*colleague$/,
     shell: /^the shell$/,

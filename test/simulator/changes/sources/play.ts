@@ -18,7 +18,9 @@ import {
   checkRoute,
   checkValues,
   type Production,
+  type Refusal,
   type Request,
+  runsFile,
 } from "./oracle.ts";
 import {
   filesOf,
@@ -39,12 +41,14 @@ export class SourcesPlay {
   readonly events: string[] = [];
   readonly #ground: SimGround;
   readonly #scenario: SourcesScenario;
-  /** Production's `.env`, which only the owner has. */
+  /** Production's `.env`, which the owner has, and CI during a rotation. */
   readonly #live: Values = { DB: "live-db", MAIL: "live-mail" };
   #commit: SourcesCommit = { migration: 0, defaults: "git-0", route: "none" };
   /** The `.env` of the last deploy that had one. Unknown after a rollback. */
   #deployedFile: Values | undefined = {};
   #production: Production = { env: {}, route: "", migrations: [] };
+  #sources: Values = {};
+  #ciCopy: Refusal["ciCopy"] = "none";
   #hasOwnFile = false;
   /** What a change that was only stored has said about the next deploy. */
   #pendingWarnings: string[] = [];
@@ -90,6 +94,8 @@ export class SourcesPlay {
       case "edit":
         this.#editLive(action.name);
         return await this.#deploy("owner");
+      case "rotate":
+        return await this.#rotate(action.name);
       case "import":
         this.#editLive(action.name);
         return await this.#run(
@@ -120,6 +126,24 @@ export class SourcesPlay {
         return await this.#hotfix(action);
       case "route":
         return await this.#changeRoute(action.spelling);
+    }
+  }
+
+  async #rotate(name: string): Promise<void> {
+    await this.#deploy("owner");
+    const isExact = runsFile(this.#live, this.#production, this.#sources);
+    this.#ciCopy = isExact ? "deployed" : "new";
+    try {
+      this.#writeDotenv("ci", this.#live);
+      await this.#deploy("ci");
+      if (isExact) assert.match(this.story.at(-1) ?? "", /No changes/, "a copy makes a release");
+      this.#editLive(name);
+      this.#writeDotenv("ci", this.#live);
+      await this.#deploy("ci");
+      if (isExact) this.events.push("rotated copy");
+    } finally {
+      this.#ciCopy = "none";
+      this.#writeDotenv("ci", undefined);
     }
   }
 
@@ -170,20 +194,19 @@ export class SourcesPlay {
     assert.deepEqual(lost, [], "variables of the last deploy are lost");
   }
 
-  // Every deploy asks for what Git and the store have, and the owner also for the values of production's `.env`.
+  // Every deploy asks for what Git and the store have, and for the values of production's `.env` if it has that.
   async #deploy(user: User, asksFor?: AsksFor, insists = true, mayFail?: RegExp): Promise<boolean> {
     await this.#ground.pull(user);
     const line = `deploy --resolve-image never -f ${join(this.#ground.folderOf(user), "compose.yaml")}`;
     const pending = await this.#listed("Pending");
+    const hasLive = user === "owner" || this.#ciCopy !== "none";
     const isExpected: AsksFor = (name, value) =>
       /^(git|set)/.test(value ?? "") ||
       (Boolean(pending[name]) && !/^(dev|shell)/.test(value ?? "")) ||
-      (user === "owner" &&
-        value === this.#live[name] &&
-        !this.#production.env[name]?.startsWith("dev")) ||
+      (hasLive && value === this.#live[name] && !this.#production.env[name]?.startsWith("dev")) ||
       Boolean(asksFor?.(name, value));
     const isDeployed = await this.#run("deploy", user, line, isExpected, insists, mayFail);
-    if (isDeployed && user === "owner") this.#noteDeployed(this.#live);
+    if (isDeployed && hasLive) this.#noteDeployed(this.#live);
     return isDeployed;
   }
 
@@ -207,7 +230,13 @@ export class SourcesPlay {
       if (mayFail.test(output)) return false;
       const flags = answers.exec(output)?.[1]?.replaceAll("'", "");
       assert.ok(flags, `a sound command fails: ${output}`);
-      checkRefusal(flags, { ...this.#scenario.project, user, production: before });
+      checkRefusal(flags, {
+        ...this.#scenario.project,
+        user,
+        production: before,
+        sources: this.#sources,
+        ciCopy: this.#ciCopy,
+      });
       this.events.push("refusal");
       return insists && (await this.#run(kind, user, `${line} ${flags}`, asksFor, false, mayFail));
     }
@@ -221,7 +250,8 @@ export class SourcesPlay {
     checkMigrations(before, after, request);
     this.#production = after;
     for (const entry of Object.entries(after.env)) this.#everRan.add(entry.join("="));
-    checkListing(after, await this.#listed("Source"));
+    this.#sources = await this.#listed("Source");
+    checkListing(after, this.#sources);
     if (/last ran as another version, so/.test(output)) this.events.push("held migration");
     if (line.includes("--accept values:")) this.events.push("accepted source");
     return true;

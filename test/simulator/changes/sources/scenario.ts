@@ -30,6 +30,8 @@ export type SourcesAction =
   | { readonly kind: "deploy"; readonly user: User; readonly edit?: "migration" | "defaults" }
   /** The owner changes or adds a line of production's `.env`, and then deploys or imports it. */
   | { readonly kind: "edit" | "import" | "set" | "unset"; readonly name: string }
+  /** CI deploys an exact copy of production's `.env`, and then one in which this line is new or changed. */
+  | { readonly kind: "rotate"; readonly name: string }
   /** A colleague deploys with development values. One who insists overrides a refusal. */
   | {
       readonly kind: "hotfix";
@@ -109,6 +111,7 @@ function drawActions(random: Random): SourcesAction[] {
     [migration, { kind: "rollback" }],
     [{ kind: "rollback" }],
     [{ kind: "edit", name }],
+    [{ kind: "rotate", name }],
     [{ kind: "import", name }],
     [{ kind: "set", name }],
     [{ kind: "set", name }],

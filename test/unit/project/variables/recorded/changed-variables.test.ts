@@ -99,6 +99,42 @@ table("an answer is needed for", textsOf, {
     [{ ...ci, shell: { DB: "a" } }, dotenv("DB=dev")],
     /^values:\.env changes DB /,
   ],
+  "another's value after an accepted addition, with all that changes": [
+    [apiEnv("PW=live"), apiEnv("PW=live\nX=1", "bob"), apiEnv("DEBUG=1\nPW=dev\nX=2", "bob")],
+    /^values:api\.env changes PW, X, DEBUG [^\n]*, which overrides values from api\.env of ann;[^\n]*$/,
+  ],
+  "a copy that another checkout's edit has made stale": [
+    [dotenv("DB=a"), dotenv("DB=a", "bob"), dotenv("DB=b"), dotenv("DB=a", "bob")],
+    /^values:\.env changes DB /,
+  ],
+  "a stale copy that still supplies other values": [
+    [apiEnv("A=1\nB=1"), apiEnv("A=1\nB=1", "bob"), apiEnv("A=2\nB=1", "bob"), apiEnv("A=1\nB=1")],
+    /^values:api\.env changes A .* of bob;/,
+  ],
+  "the removal of a line that a colleague has added": [
+    [apiEnv("A=1"), apiEnv("A=1\nB=1", "bob"), apiEnv("A=1")],
+    /^values:api\.env changes B .* of bob;/,
+  ],
+  "a checkout that has only kept the recorded copy": [
+    [dotenv("DB=a"), ci, dotenv("DB=b", "CI:/2")],
+    /^values:\.env changes DB /,
+  ],
+  "a copy that was equal only because the store overrides its line": [
+    [
+      apiEnv("A=1\nB=1"),
+      { ...apiEnv("A=dev\nB=1", "bob"), stored: { A: "3" } },
+      { ...apiEnv("A=dev\nB=dev", "bob"), stored: { A: "3" } },
+    ],
+    /^values:api\.env changes B /,
+  ],
+  "an equal copy of a file that supplies nothing": [
+    [
+      { ...imported, ...apiEnv("A=live") },
+      { ...imported, ...apiEnv("A=live", "bob") },
+      { ...imported, ...apiEnv("A=live\nDEBUG=1", "bob") },
+    ],
+    /^values:api\.env changes DEBUG /,
+  ],
   "a private file that is stored for a service that the deploy skips": [
     [apiEnv("A=1"), { ...apiEnv("A=2", "bob"), only: ["s_web"] }],
     /^values:api\.env changes A /,
@@ -125,9 +161,30 @@ table("a notice tells of", textsOf, {
     [{ ...ci, imported: { ".env": "TAG=5" } }, ci],
     /^notice has no values for \.env, which the store no longer supplies/,
   ],
-  "a line of which a colleague has changed only a neighbour": [
-    [apiEnv("A=1\nB=1"), apiEnv("A=2\nB=1", "bob"), apiEnv("A=2\nB=2", "bob")],
-    /^notice takes B .* of ann;/,
+  "CI's edit of a file that it has deployed unchanged": [
+    [dotenv("DB=a"), dotenv("DB=a", "CI:/1"), { by: "bob" }, dotenv("DB=b", "CI:/2")],
+    /^notice changes DB [^\n]* from \.env of ann;[^\n]*$/,
+  ],
+  "a co-owner's second edit, with all that it changes": [
+    [
+      apiEnv("A=1\nB=1"),
+      apiEnv("A=1\nB=1", "bob"),
+      apiEnv("A=2\nB=1", "bob"),
+      apiEnv("A=2\nB=2\nC=1", "bob"),
+    ],
+    /^notice changes B, C [^\n]* of ann;[^\n]*$/,
+  ],
+  "an edit after the owner has caught up with a colleague's line": [
+    [apiEnv("A=1"), apiEnv("A=1\nB=1", "bob"), apiEnv("A=2\nB=1"), apiEnv("A=2\nB=2")],
+    /^notice changes B [^\n]* of bob;[^\n]*$/,
+  ],
+  "a co-owner's edit of a temporary file": [
+    [
+      dotenv("DB=a"),
+      { ...ci, ...envFile("../t1", "DB=a") },
+      { ...ci, ...envFile("../t2", "DB=b") },
+    ],
+    /^notice changes DB [^\n]*$/,
   ],
 });
 
@@ -156,6 +213,16 @@ table("the guard passes", textsOf, {
     dotenv("DB=b", "CI:/2"),
   ),
   "a colleague's equal copy": passes(apiEnv("A=1"), apiEnv("A='1'", "bob")),
+  "a line that a co-owner adds": passes(
+    apiEnv("A=1"),
+    apiEnv("A=1", "bob"),
+    apiEnv("A=1\nB=1", "bob"),
+  ),
+  "the owner's edit of a file with a co-owner": passes(
+    apiEnv("A=1"),
+    apiEnv("A=1", "bob"),
+    apiEnv("A=2"),
+  ),
   "a colleague's commit": passes(
     { files: { "git.env": "A=0\nB=0" } },
     { by: "bob", files: { "git.env": "A=1\nC=1" } },
@@ -183,6 +250,22 @@ table("the guard passes", textsOf, {
   "a build's token": passes({ shell: { KEY: "token" } }, dotenv("KEY=mine", "bob")),
   "temporary files": passes(envFile("../t1", "DB=a"), envFile("../t2", "DB=b")),
 });
+
+const crowd = Array.from({ length: 21 }, (_, index) => `user${index}`);
+
+table(
+  "the co-owners of a file",
+  (deploys: Deploys) => inputsAfter(deploys)?.Files.find(({ Kind }) => Kind === "env")?.CoOwners,
+  {
+    "exclude its only owner": [[apiEnv("A=1"), apiEnv("A=1")], undefined],
+    "have CI once": [[apiEnv("A=1"), apiEnv("A=1", "CI:/1"), apiEnv("A=1", "CI:/2")], ["CI:/1"]],
+    "are none if Git tracks it": [
+      [{ files: { "git.env": "A=0" } }, { by: "bob", files: { "git.env": "A=0" } }],
+      undefined,
+    ],
+    "are the latest 20": [[apiEnv("A=1"), ...crowd.map((by) => apiEnv("A=1", by))], crowd.slice(1)],
+  },
+);
 
 table("the env files that a deploy misses", (deploys: Deploys) => changesOf(deploys).missedFiles, {
   "include a forgotten one": [[envFile("prod.env", "DB=a"), dotenv("DB=b")], ["prod.env"]],
