@@ -12,7 +12,8 @@ import { until } from "../../support/until.ts";
 
 const [lanes, copiesPerLane] = [10, 5];
 
-const compose = `services:
+const compose = `x-skep-accept: ["share:shared"]
+services:
   web:
     build: .
     command: sh -c 'echo row >/data/rows; exec httpd -f -p 80'

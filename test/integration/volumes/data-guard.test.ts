@@ -108,12 +108,12 @@ describe("a change that would put a service on other data", function () {
   });
 
   it("is not accepted by an answer that was deployed before the stack's removal", async () => {
-    const project = new DeployProject(cluster.first, "wiki", {});
+    const project = new DeployProject(cluster.first, "forum", {});
     const labels = { "skep.accept": "data:db" };
     write(project, "one", { labels });
     await project.skep(deploy);
-    await untilReported(project, "wiki_one");
-    await project.skep("stack rm wiki");
+    await untilReported(project, "forum_one");
+    await project.skep("stack rm forum");
     write(project, "two", { labels });
     assert.match(await project.skep(deploy, 1), /the answer data:db was deployed before/);
   });
