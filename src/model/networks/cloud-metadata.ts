@@ -47,6 +47,10 @@ export function allowsMetadata(spec: ServiceSpec | null): boolean {
   return labelOf(spec) === "true";
 }
 
+export function hasMetadataLabel(spec: ServiceSpec | null): boolean {
+  return labelOf(spec) !== undefined;
+}
+
 /** Gives `spec` the label that `source` has, or none if that has none. */
 export function withMetadataLabelOf(source: ServiceSpec | null, spec: ServiceSpec): ServiceSpec {
   if (!spec.task?.container) return spec;

@@ -80,7 +80,7 @@ describe("the classification of a database", function () {
   });
 
   it("does not reveal a stored variable in the plan", async () => {
-    await shop.skep("env set PGDATA=/data/private7");
+    await shop.skep("env set --accept data:db PGDATA=/data/private7");
     shop.write(compose({}, "2"));
     assert.deepEqual(await databaseLines(`${deploy} --dry-run`), [
       "    database: postgres, data directory (hidden)",

@@ -41,11 +41,14 @@ describe("variables outside of a container's environment", function () {
   ]) {
     it(`choose other data for ${folder}, and lead back to the former`, async () => {
       const listed = () => shop.skep(`service exec shop_web ls ${folder}`);
-      assert.match(await shop.skep(`env set ${name}=other`), /WARNING.*shop_web/i);
+      assert.match(
+        await shop.skep(`env set --accept data:web ${name}=other`),
+        /WARNING.*shop_web/i,
+      );
       assert.equal(await listed(), "");
       assert.equal(await shop.skep("service exec shop_web cat /page"), "page");
       assert.match(await shop.skep("deploy"), /No changes/);
-      await shop.skep(`env unset ${name}`);
+      await shop.skep(`env unset --accept data:web ${name}`);
       assert.equal(await listed(), `${file}\n`);
     });
   }

@@ -86,4 +86,13 @@ describe("what a deploy must not leave open", function () {
     await docker(cluster.first, ...create(6382, "--label", "skep.accept=port:db6382"));
     assert.doesNotMatch(await problems(), /open to the internet/);
   });
+
+  it("refuses a rollback that would only open the port again", async () => {
+    await deployed("early", { image: "redis:7", ports: ["127.0.0.1:6379:6379"] });
+    const rollback = ["rollback", "--to", "1", "early"];
+    assert.match(failed("the rollback", await cluster.first.skep(...rollback)), /port:main/);
+    assert.doesNotMatch(await problems(), /open to the internet/);
+    await skep(cluster.first, ...rollback, "--accept", "port:main");
+    assert.match(await problems(), /database early_main is open to the internet/);
+  });
 });

@@ -8,6 +8,7 @@ import { docker, failed, skep } from "../../support/cluster/test-cluster.ts";
 import { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { buildTestImage } from "../../support/images/test-image.ts";
+import { DeployProject } from "../../support/projects/deploy-project.ts";
 import { previousRelease, releasedBuild } from "../../support/released/released-build.ts";
 import { until } from "../../support/until.ts";
 
@@ -147,6 +148,25 @@ describe("the cloud's metadata service", function () {
     assert.doesNotMatch(await notes(), /metadata/);
     await run("service rollback -q old");
     assert.match(await fetchFrom("old"), refused);
+  });
+
+  it("answers again after the rollback of a deploy that only lacked the label", async () => {
+    const project = new DeployProject(daemon, "role", {});
+    const deploy = async (labels: object) => {
+      const app = {
+        image,
+        stop_signal: "SIGKILL",
+        labels,
+        deploy: { update_config: { monitor: "1s" } },
+      };
+      project.write({ "compose.yaml": JSON.stringify({ services: { app } }) });
+      await project.skep("deploy --resolve-image never");
+    };
+    await deploy({ [label]: "true" });
+    await deploy({});
+    assert.match(await fetchFrom("role_app"), refused);
+    assert.match(await project.skep("rollback"), /can reach the cloud's metadata service again/);
+    assert.match(await fetchFrom("role_app"), /credentials/);
   });
 
   // Effect of dockerd: allow-build-cloud-metadata

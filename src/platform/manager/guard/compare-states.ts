@@ -34,9 +34,7 @@ export function compareStates(
       isRollback,
     }),
     ...certificateFindings(view, before, after, nowMs),
-    ...(isRollback
-      ? []
-      : portFindings(before.publishing, after.publishing, () => view.all("node"))),
+    ...portFindings(before.publishing, after.publishing, () => view.all("node")),
     ...adminFindings(before.users, after.users),
     ...(isRollback ? [] : shareFindings(view, before.previewUses, after.previewUses)),
   ];

@@ -148,7 +148,7 @@ export function acceptRelease(
   // Record which services are broken already, so that they do not fail the release.
   const release = { ...draft, steps: withDamage(tx, steps, context.nowMs) };
   // If only the protections differ, their loss is what the rollback asks for. So it is planned, and the guard asks.
-  if (siteWarnings.length > 0 && leavesStackAlone(release))
+  if (siteWarnings.length > 0 && request.guard !== "GUARD_SKIP" && leavesStackAlone(release))
     return acceptRelease(tx, { ...rawRequest, guard: "GUARD_SKIP" }, context);
   // The basis is a fingerprint of the objects that the release affects. A request may carry that of its dry run.
   const basis = basisOf(context.begin(), release);

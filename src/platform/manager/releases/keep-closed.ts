@@ -1,3 +1,4 @@
+import { findingName } from "../../../api/syntax/findings.ts";
 import {
   addressLabel,
   readAddressLabel,
@@ -8,9 +9,9 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { AdjustedSpec } from "../../../manager/control/admission.ts";
 import {
-  allowsMetadata,
   blocksMetadata,
   cloudMetadataLabel,
+  hasMetadataLabel,
   withMetadataLabelOf,
 } from "../../../model/networks/cloud-metadata.ts";
 import { exposureOf } from "../../../model/networks/database-ports.ts";
@@ -33,24 +34,31 @@ export function keepClosed(
   }
   const ports = keepPortsClosed(view, restored, stored, isAccepted);
   const { spec, warnings } = stored
-    ? keepMetadataClosed(ports.spec, stored)
+    ? keepMetadataAccess(ports.spec, stored, isAccepted(findingName("metadata", name)))
     : unchanged(ports.spec);
   return { spec, warnings: [...ports.warnings, ...warnings] };
 }
 
-function keepMetadataClosed(spec: ServiceSpec, stored: Service): AdjustedSpec {
-  const name = specName(spec);
+// Where the earlier version has no label, or the current one says "false", the current access stays.
+function keepMetadataAccess(spec: ServiceSpec, stored: Service, isMeant: boolean): AdjustedSpec {
   const willBlock = blocksMetadata({ ...stored, spec });
+  // A deployer could not bring the label back.
+  if (willBlock === blocksMetadata(stored))
+    return unchanged(
+      willBlock || hasMetadataLabel(spec) ? spec : withMetadataLabelOf(stored.spec, spec),
+    );
+  const [service, subject] = [`service ${specName(spec)}`, "the cloud's metadata service"];
   const advice = `an administrator can allow it with the container label ${cloudMetadataLabel}=true`;
-  if (willBlock && allowsMetadata(stored.spec))
-    return { spec, warnings: [`service ${name} loses the cloud's metadata service; ${advice}`] };
-  if (willBlock || !blocksMetadata(stored)) return unchanged(spec);
-  return {
-    spec: withMetadataLabelOf(stored.spec, spec),
-    warnings: [
-      `service ${name} still cannot reach the cloud's metadata service, unlike the earlier version; ${advice}`,
-    ],
-  };
+  const restoresLabel = hasMetadataLabel(spec) && (willBlock || !hasMetadataLabel(stored.spec));
+  // Restoring "true" needs an administrator, but restoring an access that had no label would not.
+  if (restoresLabel || (isMeant && (willBlock || hasMetadataLabel(spec)))) {
+    const effect = willBlock ? `loses ${subject}; ${advice}` : `can reach ${subject} again`;
+    return { spec, warnings: [`${service} ${effect}`] };
+  }
+  const kept = willBlock
+    ? `keeps its access to ${subject}, unlike the earlier version; the label ${cloudMetadataLabel}=false ends it`
+    : `still cannot reach ${subject}, unlike the earlier version; ${advice}`;
+  return { spec: withMetadataLabelOf(stored.spec, spec), warnings: [`${service} ${kept}`] };
 }
 
 function keepPortsClosed(

@@ -48,7 +48,7 @@ table(
     "host mode elsewhere": [{ port: { publishMode: "HOST" }, constraints: elsewhere }, []],
     "an explicit address": [{ port: { hostIp: "0.0.0.0" } }, []],
     "a port that was open": [{ before: { publishedPort: 15_432 } }, []],
-    "a rollback": [{ isRollback: true }, []],
+    "a rollback that has not kept it closed": [{ isRollback: true }, ["port:db"]],
     "a web server": [{ image: "nginx:1" }, []],
     "a private node": [{ addresses: { ips: ["10.0.0.1", "fd00::1"] } }, []],
     "a node whose default address is private": [{ addresses: { ips, defaultIp: "10.0.0.1" } }, []],

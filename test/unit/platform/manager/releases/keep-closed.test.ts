@@ -89,7 +89,7 @@ table(
     const { spec, warnings } = rollBack(given);
     return [
       spec.task?.container?.labels[cloudMetadataLabel],
-      /still cannot|loses/.exec(warnings.join())?.[0],
+      /still cannot|loses|keeps|again/.exec(warnings.join())?.[0],
     ];
   },
   {
@@ -98,16 +98,36 @@ table(
       ["false", "still cannot"],
     ],
     "a revoked permission stays revoked": [
+      [{ ...closed, isNew: true }, allowed],
+      ["false", "still cannot"],
+    ],
+    "one that a deploy has only omitted returns": [
       [{ isNew: true }, allowed],
-      [undefined, "still cannot"],
+      ["true", "again"],
+    ],
+    "so does a revoked one, if the rollback is about nothing else": [
+      [closed, allowed, "metadata:shop_db"],
+      ["true", "again"],
+    ],
+    "but not an access that had no label": [
+      [closed, {}, "metadata:shop_db"],
+      ["false", "still cannot"],
+    ],
+    "the label of a service that was never closed stays": [
+      [allowed, {}],
+      ["true", undefined],
     ],
     "a permission stays": [
       [allowed, allowed],
       ["true", undefined],
     ],
-    "its loss is reported": [
+    "also if the earlier version has no label": [
       [{ ...allowed, isNew: true }, {}],
-      [undefined, "loses"],
+      ["true", "keeps"],
+    ],
+    "its loss is reported": [
+      [{ ...allowed, isNew: true }, closed],
+      ["false", "loses"],
     ],
     "a new service needs no label": [
       [{ ...closed, isNew: true }, {}],
