@@ -92,6 +92,7 @@ describe("builds and tags in a swarm", function () {
     await loadRandomImage(manager, image, 10);
     assert.equal((await deploy("docker")).exitCode, 0);
     await loadRandomImage(worker, image, 10);
+    await until("the worker's report", 30_000, async () => (await deploy("docker")).exitCode !== 0);
     for (const cli of ["docker", "skep"] as const) {
       const { exitCode, stderr } = await deploy(cli);
       assert.notEqual(exitCode, 0);

@@ -308,7 +308,9 @@ describe("routes", function () {
     );
     await cluster.converged("web", 1);
     const changes = ["--env-add=PORT=8001", "--env-add=VERSION=2", "--env-add=DELAY_MS=1000"];
-    await docker(node, "service", "update", "-d", ...changes, `--label-add=${routes}`, "web");
+    // The restricted paths fall to the open route.
+    const labels = [routes, "skep.accept=allow:*"].map((label) => `--label-add=${label}`);
+    await docker(node, "service", "update", "-d", ...changes, ...labels, "web");
     // Every answer on the way must be the application's.
     await until(
       "version 2",
