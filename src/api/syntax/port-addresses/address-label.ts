@@ -31,6 +31,16 @@ export function readAddressLabel(labels: Readonly<Record<string, string>> = {}):
   return texts.map((text) => readEntry(text.trim()));
 }
 
+/** The labels without the entries that `isDropped` selects. */
+export function withoutLabelledPorts(
+  labels: Readonly<Record<string, string>>,
+  isDropped: (entry: LabelledPorts) => boolean,
+): Record<string, string> {
+  const { [addressLabel]: label = "", ...others } = labels;
+  const kept = label.split(",").filter((text) => text.trim() && !isDropped(readEntry(text.trim())));
+  return kept.length > 0 ? { ...others, [addressLabel]: kept.join(",") } : others;
+}
+
 export function isLabelled(entry: LabelledPorts, { protocol, published }: PortUse): boolean {
   const isInRange = published >= entry.first && published <= entry.last;
   return isInRange && entry.protocol === protocol.toLowerCase();

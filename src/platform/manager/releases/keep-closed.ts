@@ -1,8 +1,5 @@
 import { findingName } from "../../../api/syntax/findings.ts";
-import {
-  addressLabel,
-  readAddressLabel,
-} from "../../../api/syntax/port-addresses/address-label.ts";
+import { withoutLabelledPorts } from "../../../api/syntax/port-addresses/address-label.ts";
 import { lastOfEach } from "../../../base/lists.ts";
 import type { PortConfig } from "../../../gen/skep/PortConfig.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
@@ -99,14 +96,10 @@ function keepPortsClosed(
 
 // The next update from Docker's tools would apply an entry of the label, and so open the port after all.
 function withoutLabelsFor(ports: readonly PortConfig[], spec: ServiceSpec): ServiceSpec {
-  const { [addressLabel]: label, ...others } = spec.annotations?.labels ?? {};
-  if (label === undefined || spec.annotations === null) return spec;
-  const isOfPorts = (text: string) =>
-    readAddressLabel({ [addressLabel]: text }).some(({ first, last }) =>
-      ports.some(({ publishedPort }) => first <= publishedPort && publishedPort <= last),
-    );
-  const kept = label.split(",").filter((text) => !isOfPorts(text));
-  const labels = kept.length > 0 ? { ...others, [addressLabel]: kept.join(",") } : others;
+  if (spec.annotations === null) return spec;
+  const labels = withoutLabelledPorts(spec.annotations.labels, ({ first, last }) =>
+    ports.some(({ publishedPort }) => first <= publishedPort && publishedPort <= last),
+  );
   return { ...spec, annotations: { ...spec.annotations, labels } };
 }
 

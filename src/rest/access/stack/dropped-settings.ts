@@ -1,6 +1,10 @@
 import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
-import { allowsMetadata, cloudMetadataLabel } from "../../../model/networks/cloud-metadata.ts";
+import {
+  allowsMetadata,
+  cloudMetadataLabel,
+  hasMetadataLabel,
+} from "../../../model/networks/cloud-metadata.ts";
 import { specName } from "../../../model/object-name.ts";
 import { droppedConfinement } from "../../../model/privileges/security-names.ts";
 import { type RequiredRight, requiresAdmin } from "../refusal.ts";
@@ -27,7 +31,7 @@ export function* rightsForDropping(
   }
   for (const { name, isProfile } of droppedConfinement(old, next))
     if (isProfile) yield toDrop(`the ${name} profile`);
-  if (allowsMetadata(before) && next?.labels[cloudMetadataLabel] === undefined)
+  if (allowsMetadata(before) && !hasMetadataLabel(after))
     yield requiresAdmin(
       `remove the container label ${cloudMetadataLabel} from ${specName(before)}; set it to "true" to keep the cloud's instance role, or to "false" to give it up`,
     );
