@@ -40,7 +40,7 @@ export function onlyAccepting(
   { accept = [] }: ChangeGuardFlags,
   findings: readonly GuardFindingJson[] = [],
 ): RequestExtras {
-  // A finding without a name can only be accepted by turning the check off.
+  // The previous release names no findings, so only turning the check off accepts them.
   const mode = findings.every(({ Name }) => Name) ? "reject" : "skip";
   const { headers } = accepting([...accept, ...findings.map(nameOf)]);
   return { headers: { ...headers, [guardHeader]: mode } };
