@@ -72,6 +72,10 @@ const groupsByPurpose: Readonly<Record<string, readonly Group[]>> = {
       load: async () => (await import("./commands/service.ts")).addServiceCommands,
     },
     {
+      words: { job: "List, follow and cancel the runs of jobs and one-off commands" },
+      load: async () => (await import("./jobs/job-commands.ts")).addJobCommands,
+    },
+    {
       words: { route: "Show the host names that are routed to services" },
       load: async () => (await import("./commands/route.ts")).addRouteCommands,
     },

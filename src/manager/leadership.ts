@@ -10,6 +10,7 @@ import { Dispatcher, type DispatcherDeps } from "./dispatcher/dispatcher.ts";
 import { startLeaderLoops } from "./leader-loops.ts";
 import { LogBroker } from "./logs/log-broker.ts";
 import type { RoleManagerDeps } from "./membership/role-manager.ts";
+import { lastRunMigrations } from "./migrations/last-runs.ts";
 import { rollbackTargetMigrations } from "./migrations/rollback-targets.ts";
 
 const retryMs = { initialMs: 100, maxMs: 1_000 };
@@ -170,6 +171,7 @@ export class Leadership<Added extends LeaderAdditions = LeaderAdditions> {
       const { store } = this.#deps;
       await store.batch([
         ...rollbackTargetMigrations(store.view()),
+        ...lastRunMigrations(store.view()),
         ...(added?.migrations() ?? []),
       ]);
       await dispatcher.start(added?.sessionParts, added?.assignmentParts);

@@ -47,3 +47,14 @@ export function imagesOfRelease({ steps }: Release): string[] {
 export function releaseWithCommit(releases: readonly Release[]): Release | undefined {
   return releases.find((release) => hasSucceeded(release) && release.origin?.gitCommit);
 }
+
+export const completionCondition = "service_completed_successfully";
+
+/** Whether one of the steps waits until the service of this name has completed. */
+export function isAwaited(steps: readonly Release["steps"][number][], name: string): boolean {
+  return steps.some(({ dependsOn }) =>
+    dependsOn.some(
+      ({ service, condition }) => service === name && condition === completionCondition,
+    ),
+  );
+}

@@ -4,19 +4,19 @@ import { fewNames } from "../base/lists.ts";
 import type { Node } from "../gen/skep/Node.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import type { VolumeInfo } from "../gen/skep/VolumeInfo.ts";
-import { specName } from "./object-name.ts";
-import { privilegeFault } from "./privileges/check-privileges.ts";
-import { type Requirement, unmetRequirements } from "./privileges/requirements.ts";
+import { privilegeFault } from "./containers/privileges/check-privileges.ts";
+import { type Requirement, unmetRequirements } from "./containers/privileges/requirements.ts";
 import {
   confinementOf,
   securityNamesOf,
   withOnlySecurityOption,
-} from "./privileges/security-names.ts";
+} from "./containers/privileges/security-names.ts";
 import {
   adminPrivilegeKeys,
   privilegesOf,
   usedPrivilegeKeys,
-} from "./privileges/task-privileges.ts";
+} from "./containers/privileges/task-privileges.ts";
+import { specName } from "./object-name.ts";
 import { constraintsAllow } from "./volumes/allowed-nodes.ts";
 import { hostnameOf, isDown } from "./volumes/copies.ts";
 import { volumeNameMatchersOf } from "./volumes/task-volumes.ts";

@@ -1,10 +1,10 @@
 import type { GenericResource } from "../gen/skep/GenericResource.ts";
 import type { Network } from "../gen/skep/Network.ts";
 import type { Task } from "../gen/skep/Task.ts";
+import { privilegesOf } from "../model/containers/privileges/task-privileges.ts";
 import { requiredFeaturesOfTask } from "../model/features/features.ts";
 import { isAttachment } from "../model/networks/attachment.ts";
 import type { BrokenPair } from "../model/networks/path-verdicts.ts";
-import { privilegesOf } from "../model/privileges/task-privileges.ts";
 import { claimReserved } from "../model/resources.ts";
 import { AvoidingSpread, avoidanceOf } from "./avoidance.ts";
 import { type Cut, cutsFor, pathsToAvoid } from "./broken-paths.ts";

@@ -44,6 +44,8 @@ export const timeFields: Readonly<Record<string, TimeKind>> = {
   "ReleaseStep.undoneAt": "cluster",
   "RestorePoint.capturedAt": "cluster",
   "Revision.createdAt": "cluster",
+  "Run.createdAt": "cluster",
+  "Run.endedAt": "cluster",
   "Secret.superseded": "cluster",
   "Service.doubtedAt": "cluster",
   "Service.outage": "cluster",

@@ -22,21 +22,14 @@ describe("the commands of a team in the simulator", function () {
     );
   });
 
-  it("let no value or access rule reach or leave production unnoticed", async () => {
+  it("bring back no replaced value, and run no job unasked", async () => {
     await simulate(
-      ["--sources", "--seeds", "20", "--steps", "10"],
+      ["--rotations", "--seeds", "40", "--steps", "8"],
       [
-        ...[
-          "import",
-          "hotfix",
-          "accepted source",
-          "refusal",
-          "clear",
-          "rollback",
-          "held migration",
-          "rotated copy",
-        ],
-        ...["correct", "split at the comma", "misspelled option", "misspelled key"],
+        ...["env set", "secret update", "config update", "unset", "import", "run"],
+        ...["stale copy", "replaced shell", "values:", "restore:", "restored"],
+        ...["crashes", "bad migration", "cancel: --cancel", "cancel: console"],
+        ...["skep", "--to", "service", "docker"].map((via) => `rollback: ${via}`),
       ],
     );
   });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { schema } from "../../src/gen/schema.ts";
-import { type Feature, routeInheritance } from "../../src/model/features/features.ts";
+import { detachedRuns, type Feature, routeInheritance } from "../../src/model/features/features.ts";
 import { previousRelease, releases } from "../support/released/released-build.ts";
 import { type StoredFields, storedFieldsOf } from "../support/released/stored-fields.ts";
 import { releasedFolder } from "../support/testdata.ts";
@@ -19,8 +19,29 @@ const rules: Record<string, Rule> = {
   "Service.blocksMetadataByDefault": {
     ifLost: "the service reaches the metadata service, as in that release, and the doctor names it",
   },
+  "OneOffSpec.isDetached": { feature: detachedRuns },
+  "Service.runs": { ifLost: "earlier runs are not listed, and the current one has no author" },
+  "Secret.sources": {
+    ifLost: "they are inferred from the releases, as for that release's secrets",
+  },
+  "Config.sources": {
+    ifLost: "they are inferred from the releases, as for that release's configs",
+  },
+  "Service.lastRun": {
+    ifLost: "attempts use the current spec, as in that release, until a migration restores it",
+  },
+  "Revision.servedBeforeExit": {
+    ifLost: "a rollback starts such a revision only if the newer one serves",
+  },
+  "ReleaseStep.stoppedRun": {
+    ifLost: "the undo does not wait for the run's tasks, as in that release",
+  },
+  "ReleaseFailure.isCancelled": {
+    ifLost: "a healthy run may finish, until the release is cancelled again",
+  },
   "Cluster.removedBuilds": { ifLost: "any deployer may run those images, as in that release" },
-  "InputFile.coOwners": { ifLost: "the guard asks once more about a checkout's private env file" },
+  "Imports.sources": { ifLost: "the guard asks once more about a checkout's private env file" },
+  "Imports.replaced": { ifLost: "a stale shell overrides the store, as in that release" },
   "HostAddresses.defaultIp": { ifLost: "the node reports it again in its next session" },
   "Task.blocksMetadata": { ifLost: "the task reaches the metadata service, as in that release" },
 };

@@ -106,6 +106,7 @@ const onlyWithin: Readonly<Record<string, readonly string[]>> = {
 const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
   manager: [
     ["common"],
+    ["kept-values"],
     ["allocator", "ca", "encryption", "events", "features", "logs", "membership", "orchestrator"],
     ["recovery", "dispatcher", "migrations"],
     ["network-check"],

@@ -100,7 +100,7 @@ const byRoutes: Readonly<Record<string, Fields>> = {
   ),
   "GET /services": allApplied("filters status"),
   "GET /services/{id}": allApplied("insertDefaults"),
-  "POST /services/{id}/update": allApplied("version registryAuthFrom rollback"),
+  "POST /services/{id}/update": allApplied("version registryAuthFrom rollback restoreValues"),
   "GET /services/{id}/logs": allApplied(`${logNames} details access`),
   "GET /tasks/{id}/logs": allApplied(`${logNames} details`),
   "POST /nodes/{id}/update, POST /secrets/{id}/update, POST /configs/{id}/update":

@@ -14,10 +14,18 @@ const harmfulKinds = [
   "stack",
   "share",
   "port",
+  "restore",
 ] as const;
 
 /** The leader's other findings, which only `refuse` refuses. */
-export const noticeKinds = ["route", "last-task", "certificate", "last-admin", "history"] as const;
+export const noticeKinds = [
+  "route",
+  "last-task",
+  "certificate",
+  "last-admin",
+  "history",
+  "run",
+] as const;
 
 export type HarmfulKind = (typeof harmfulKinds)[number];
 export type GuardFindingKind = HarmfulKind | (typeof noticeKinds)[number];

@@ -1,4 +1,5 @@
 import type { GuardFindingJson } from "./guard.ts";
+import type { KeptFileJson } from "./release.ts";
 
 /** The predicted result for one service. */
 export interface DryRunServiceJson {
@@ -18,8 +19,9 @@ export interface DryRunServiceJson {
 /** The response of POST /services/dry-run. */
 export interface DryRunResponseJson {
   Services: DryRunServiceJson[];
-  /** Names of secrets that exist with different data. */
+  /** Names of secrets that exist, and would get different data. */
   ChangedSecrets: string[];
+  KeptFiles?: KeptFileJson[];
   /** Absent if there are none. */
   Findings?: GuardFindingJson[];
 }

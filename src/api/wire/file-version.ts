@@ -4,6 +4,8 @@ export interface FileVersionJson {
   ID: string;
   /** False if the name had this content already. */
   Changed: boolean;
+  /** In a deploy: the content has not changed at its source, so the current one stays. */
+  Kept?: boolean;
   /** The names of the services that are being updated to the version. */
   UpdatedServices: string[];
   Warnings: string[];

@@ -31,9 +31,11 @@ export interface ReleaseOptionsJson {
 export interface RollbackOptionsJson {
   /** Databases get the images of the earlier release too. */
   readonly AllowDowngrade?: boolean;
-  /** The names of secrets and configs that keep their current content. */
-  readonly KeepSecrets?: readonly string[];
-  readonly KeepConfigs?: readonly string[];
+  /**
+   * "keep" keeps today's secrets and stored variables, and "restore" restores the earlier ones. "auto", the default,
+   * keeps them unless nothing else would change, which is the finding `restore:STACK`.
+   */
+  readonly Values?: "auto" | "keep" | "restore";
   /** The request's `Services` preserve manual changes, so the next deploy still reports those changes. */
   readonly KeepChanges?: boolean;
 }
@@ -81,6 +83,19 @@ export interface CheckoutFactsJson {
   readonly GoneFiles: readonly string[];
   /** Those without which the project is the same. */
   readonly IneffectiveFiles: readonly string[];
+  readonly PrivateContents?: readonly PrivateContentJson[];
+}
+
+/** A secret or config that keeps its content, because the deploy's has not changed at its source. */
+export interface KeptFileJson {
+  readonly Kind: "secret" | "config";
+  readonly Name: string;
+}
+
+/** A secret or config whose content is the checkout's own. */
+export interface PrivateContentJson extends KeptFileJson {
+  /** The private file, relative to the project's folder. Empty for a variable of the shell. */
+  readonly Path: string;
 }
 
 /** Body of POST /stacks/{name}/logins. */
@@ -233,10 +248,13 @@ export interface ReleaseCreatedJson {
   readonly DataChanges?: readonly string[];
   /** The change guard's findings. Unless the request has the guard header, their texts are also in `Warnings`. */
   readonly Findings?: readonly GuardFindingJson[];
+  readonly KeptFiles?: readonly KeptFileJson[];
   /** In a rollback: a database keeps its image, although the earlier release had another one. */
   readonly SkipsDowngrade?: boolean;
-  /** In the dry run of a rollback: the files and variables of the earlier release. */
+  /** In the dry run of a rollback: the files and variables that it would record. */
   readonly Inputs?: InputsJson;
+  /** In the dry run of a rollback: the files and variables of the earlier release. */
+  readonly EarlierInputs?: InputsJson;
 }
 
 export function isReleaseInProgress({ State }: ReleaseJson): boolean {

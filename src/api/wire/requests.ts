@@ -35,7 +35,9 @@ export type FileSpecJson = { Name: string } & Optional<FileSettings>;
 type FileSettings = { Labels: Texts; Data: string; Driver: DriverJson; Templating: DriverJson };
 
 export type ExecJson = Optional<Process & { AttachStdout: boolean; AttachStderr: boolean }>;
-export type RunJson = Optional<Process & { Slot: number; Entrypoint: readonly string[] }>;
+export type RunJson = Optional<
+  Process & { Slot: number; Entrypoint: readonly string[]; Detach: boolean }
+>;
 export type DebugJson = Optional<Process> & { Image: string };
 interface Process extends Record<"AttachStdin" | "Tty", boolean> {
   Cmd: readonly string[];
@@ -51,4 +53,5 @@ export interface DryRunJson {
   /** By their names. */
   StoppedServices?: readonly string[];
   Secrets: readonly FileSpecJson[];
+  Configs?: readonly FileSpecJson[];
 }

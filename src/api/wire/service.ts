@@ -259,7 +259,14 @@ export interface ServiceJson extends ObjectJson {
   ServiceStatus?: { RunningTasks: number; DesiredTasks: number; CompletedTasks: number };
   /** Not part of Docker's API. */
   Standing?: ServiceHealthJson;
-  JobStatus?: { JobIteration: VersionJson; LastExecution?: string };
+  JobStatus?: {
+    JobIteration: VersionJson;
+    LastExecution?: string;
+    /** Not part of Docker's API: when a scheduled job is due next. */
+    NextExecution?: string;
+  };
+  /** Skep's addition: the spec of this job or run-once service was written without a run, and applies from the next one. */
+  AwaitsRun?: boolean;
 }
 
 /** How the leader classified a spec when it accepted it. The engine and the directory are absent if they are unknown. */

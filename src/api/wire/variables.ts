@@ -5,7 +5,7 @@ import type { Redacted } from "../syntax/variables/redacted.ts";
 /** Maps variable names to values. */
 export type ValuesJson = Readonly<Record<string, string>>;
 
-/** What `skep env` has stored for a stack. */
+/** What `skep env` and deploys have stored for a stack. */
 export interface StoredJson {
   /** Single values, which override all files. */
   readonly Stored: ValuesJson;
@@ -16,16 +16,29 @@ export interface StoredJson {
 export interface ImportsJson {
   readonly Files: readonly ImportedFileJson[];
   /**
-   * The last `env set` or `env unset` operation on each variable: "set", "reset" (reverted to a file's value), or
-   * "removed" (suppressed in all files).
+   * What last wrote each variable: "set", "deployed" (a deploy's private file), or "removed" (suppressed in all files,
+   * also those in Git). An import leaves no mark.
    */
   readonly Marks: ValuesJson;
+  /** Only in a change of the store, whose sources it replaces. */
+  readonly Sources?: readonly SourceJson[];
+  /** Only in a change: the digests of values that ran without being stored. They count as replaced unless it has them. */
+  readonly Former?: readonly string[];
+}
+
+/** What a private env file or the shell of one checkout had when it was last deployed. */
+export interface SourceJson {
+  readonly Checkout: string;
+  /** Relative to the project's folder, and "" for the shell. */
+  readonly Path: string;
+  /** By variable: a `valueDigest`, or "" for a line that the file has deleted. */
+  readonly Digests: ValuesJson;
 }
 
 export const noImports: ImportsJson = { Files: [], Marks: {} };
 
 export interface ImportedFileJson {
-  /** "dotenv" interpolates the compose files; "env" is only referenced by them; "values" overrides all files. */
+  /** "dotenv" interpolates the compose files in every deploy; "env" counts where a deploy reads it; "values" overrides all files. */
   readonly Kind: string;
   /** Relative to the project's folder, and "" for "values". */
   readonly Path: string;
@@ -39,7 +52,7 @@ export interface VariableJson {
   readonly Name: string;
   readonly User: string;
   readonly UpdatedAt: string;
-  /** The imported files that set the variable. Absent if it is a single value that overrides all files. */
+  /** The stored files that set the variable. Absent if it is a single value that overrides all files. */
   readonly Files?: readonly string[];
 }
 
@@ -57,6 +70,12 @@ export interface VariableChangeJson {
 /** The response of GET /stacks/{name}/variables/values: what a client needs to read the stack's compose files. */
 export interface StackValuesJson extends StoredJson {
   readonly Imports: ImportsJson;
+  /** The most recently changed come last. */
+  readonly Sources?: readonly SourceJson[];
+  /** The digests of the values that the store has replaced. */
+  readonly Replaced?: readonly string[];
+  /** Not sent by the API. The client passes it on to `ImportsJson`. */
+  readonly Former?: readonly string[];
   /** Changes whenever the current release or the variables change, and with every manual change. */
   readonly Revision?: string | undefined;
   /** The number of the current release (the last successful deploy), or 0. */
@@ -117,20 +136,18 @@ export interface InputsJson extends ProjectInputsJson {
 
 export interface InputFileJson {
   /**
-   * "compose"; "dotenv" for the used lines of `.env` or of all `--env-file`s, and "dotenv-part" for each of several;
-   * "env" for another env file; or "other".
+   * "compose"; "dotenv" for `.env` or an `--env-file`; "env" for another env file; or "other". If a stored release has
+   * files of the kind "dotenv-part", its "dotenv" is their merge.
    */
   readonly Kind: string;
   /** Relative to the folder. */
   readonly Path: string;
-  /** For an env file: the checkout's own copy. Inputs without `Imports` have the imported lines merged in. */
+  /** Of a "dotenv", only the used lines. Empty for a private env file, whose lines are in the store. */
   readonly Text: string;
-  /** The source of an env file's lines: "git", the checkout that last changed them, or "" if it is unknown. */
+  /** For an env file: "git", the checkout that last deployed it, or "" if that is unknown. */
   readonly Owner: string;
-  /** By variable: the source of each line whose source is not `Owner`. */
+  /** Only in stored releases that have the text of a private file: the source of each line that is not `Owner`'s. */
   readonly LineOwners?: ValuesJson;
-  /** The checkouts that have deployed all of these values from their own copy, although others supply some of them. */
-  readonly CoOwners?: readonly string[];
-  /** The variables that `Text` omits, because the deploy did not use them or an import overrode them. */
+  /** The variables of a "dotenv" that the deploy did not use, and so did not send. */
   readonly OmittedNames?: readonly string[];
 }

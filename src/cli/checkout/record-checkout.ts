@@ -1,5 +1,9 @@
 import { existsSync } from "node:fs";
-import type { CheckoutFactsJson, ProjectPlaceJson } from "../../api/wire/release.ts";
+import type {
+  CheckoutFactsJson,
+  PrivateContentJson,
+  ProjectPlaceJson,
+} from "../../api/wire/release.ts";
 import { senderOfVersion } from "../../project/checkout/checkout.ts";
 import { type RunningStack, secondStackFindings } from "../../project/plan/check-project.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
@@ -15,6 +19,7 @@ export async function recordCheckout(
   { checkout, releases, place, pathLabels }: CheckoutDeploy,
   PulledAt: Record<string, string>,
   unreadFiles: readonly UnreadFile[],
+  PrivateContents: readonly PrivateContentJson[],
 ): Promise<{ Place: ProjectPlaceJson; CheckoutFacts: CheckoutFactsJson }> {
   const deployed = releases.filter(({ State }) => State === "deployed");
   const running = deployed.find(({ GitCommit }) => GitCommit !== "");
@@ -35,6 +40,7 @@ export async function recordCheckout(
       Lineage: lineage.position,
       GoneFiles: unreadFiles.flatMap(({ path, isGone }) => (isGone ? path : [])),
       IneffectiveFiles: unreadFiles.flatMap(({ path, hasEffect }) => (hasEffect ? [] : path)),
+      PrivateContents,
     },
   };
 }

@@ -3,7 +3,7 @@ import { relative, resolve } from "node:path";
 import { findingName } from "../../api/syntax/findings.ts";
 import { movedPath } from "../../api/syntax/moved-path.ts";
 import { isOwnSource, isSoleCheckout, senderOfRelease } from "../../project/checkout/checkout.ts";
-import { abbreviateNames, type Finding } from "../../project/undo-checks/finding.ts";
+import type { Finding } from "../../project/undo-checks/finding.ts";
 import { dotenvsOf } from "../../project/variables/env-texts.ts";
 import type { Redeploy } from "../../project/variables/recorded/build-records.ts";
 import { composeFileHasEffect } from "../../project/variables/recorded/changed-sources.ts";
@@ -32,17 +32,14 @@ export function compareSources(
   { checkout, releases, place }: CheckoutDeploy,
   redeploy: Redeploy,
   services: readonly string[],
-): { findings: Finding[]; unreadFiles: UnreadFile[]; warnings: string[] } {
+): { findings: Finding[]; unreadFiles: UnreadFile[] } {
   const absolute = (path: string) => resolve(project.folder, path);
   const last = releases.find(({ State, Files }) => State === "deployed" && Files.length > 0);
   const here = (path: string) => movedPath(path, last?.Place, place);
   const exists = (path: string) => existsSync(absolute(here(path)));
   const isOwn = (name: string) => isOwnSource(checkout, name);
-  const { findings, missedFiles, shadowed } = changedVariables(redeploy, services, {
-    is: isOwn,
-    isSole: isSoleCheckout(checkout, releases),
-    exists,
-  });
+  const isSole = isSoleCheckout(checkout, releases);
+  const { findings, missedFiles } = changedVariables(redeploy, services, isSole);
   const isPrivate = (path: string) => checkout.wouldIgnore([absolute(here(path))]).size > 0;
   const composeFiles = (last?.Files ?? [])
     .filter((path) => !composeFileNames(project).includes(here(path)))
@@ -60,9 +57,7 @@ export function compareSources(
       isGone: !exists(Path) && (Owner === gitOwner || isOwn(Owner)),
       hasEffect: missedFiles.includes(Path),
     }));
-  const warning = `the environment of this command overrides ${abbreviateNames([...new Set(shadowed)])}, which the last deploy took from an env file`;
-  const warnings = shadowed.length > 0 ? [warning] : [];
-  return { findings, unreadFiles: [...composeFiles, ...envFiles], warnings };
+  return { findings, unreadFiles: [...composeFiles, ...envFiles] };
 }
 
 /** The findings for a one-off container that is built from the checkout. It makes no release for the leader to check. */

@@ -47,7 +47,7 @@ export function retainedFilesMessage(
   const [first] = paths;
   if (first === undefined) return undefined;
   const shellQuoted = /^[\w./-]+$/.test(first) ? first : `'${first.replaceAll("'", "'\\''")}'`;
-  return `keeps ${abbreviateNames(paths)}, which git ignores and this checkout lacks; \`skep deploy --drop-file ${shellQuoted}\` removes ${paths.length === 1 ? "it" : "one"}`;
+  return `keeps ${abbreviateNames(paths)}, which git ignores and this checkout lacks; adding \`--drop-file ${shellQuoted}\` to the deploy removes ${paths.length === 1 ? "it" : "one"}`;
 }
 
 /** Names the files below `top` that their sender has deleted, to follow a verb. Undefined if there are only folders. */

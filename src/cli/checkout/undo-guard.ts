@@ -8,7 +8,6 @@ import {
   manualChangeFindings,
   manualChangesSinceDeploy,
 } from "../../project/undo-checks/manual-changes.ts";
-import { privateObjectFindings } from "../../project/undo-checks/private-files.ts";
 import type { ChangeGuardFlags } from "../guard/choose-action.ts";
 import { collect } from "../session.ts";
 import type { CheckoutDeploy } from "./open-checkout.ts";
@@ -36,16 +35,12 @@ export interface UndoGuard {
   undoneBy(planned: ReleaseCreatedJson): Finding[];
 }
 
-export function undoGuard(
-  { checkout, releases, findings }: CheckoutDeploy,
-  model: StackModel,
-): UndoGuard {
+export function undoGuard({ releases, findings }: CheckoutDeploy, model: StackModel): UndoGuard {
   const changes = manualChangesSinceDeploy(releases);
-  const candidates = [...findings, ...privateObjectFindings({ checkout, releases }, model)];
   return {
     setting: model.onUndo,
     releases,
-    hasCandidates: candidates.length + changes.length > 0,
+    hasCandidates: findings.length + changes.length > 0,
     undoneBy({ Release, Unchanged }) {
       const applies = ({ object }: Finding) =>
         !object ||
@@ -54,8 +49,8 @@ export function undoGuard(
         );
       // A deploy that changes no service still records its env files, for those that it skips.
       const undone = Unchanged
-        ? candidates.filter(({ kind, object }) => kind === "values" && !object)
-        : [...candidates.filter(applies), ...manualChangeFindings(changes, Release)];
+        ? findings.filter(({ kind, object }) => kind === "values" && !object)
+        : [...findings.filter(applies), ...manualChangeFindings(changes, Release)];
       return lastOfEach(undone, ({ name, text }) => name ?? text).map((finding) => ({
         ...finding,
         text: `this deploy ${finding.text}`,

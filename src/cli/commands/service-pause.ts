@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { waitForService } from "../rollout/wait.ts";
+import { ifRevisionOption, inspectAtRevision, type RevisionFlags } from "../service/if-revision.ts";
 import { type OpenSession, onEachName, type WaitFlags } from "../session.ts";
 
 /** Adds `skep service pause` and `resume`. */
@@ -15,14 +16,20 @@ export function addServicePause(service: Command, open: OpenSession): void {
       "Continue an update or rollback that was paused on request or by failures, or that waits for its canary",
     )
     .argument("<service>")
+    .addOption(ifRevisionOption())
     .option("-d, --detach", "do not wait until the service has converged")
     .option("-q, --quiet", "do not show progress")
-    .action(async (name: string, { detach = false, quiet = false }: WaitFlags) => {
-      const session = open();
-      const { ID, UpdateStatus } = await session.client.services.inspect(name);
-      await session.client.services.resume(ID);
-      session.print(name);
-      const rollback = UpdateStatus?.State?.startsWith("rollback") === true;
-      if (!detach) await waitForService(session, ID, { quiet, rollback });
-    });
+    .action(
+      async (
+        name: string,
+        { detach = false, quiet = false, ...flags }: WaitFlags & RevisionFlags,
+      ) => {
+        const session = open();
+        const { ID, UpdateStatus } = await inspectAtRevision(session, name, flags);
+        await session.client.services.resume(ID);
+        session.print(name);
+        const rollback = UpdateStatus?.State?.startsWith("rollback") === true;
+        if (!detach) await waitForService(session, ID, { quiet, rollback });
+      },
+    );
 }

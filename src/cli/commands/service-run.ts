@@ -1,4 +1,7 @@
 import type { Command } from "commander";
+import { detachAdvice } from "../../api/syntax/detach-advice.ts";
+import { must } from "../../base/assert.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { resolveChoices } from "../../project/plan/resolve-images.ts";
 import { shellWords } from "../../project/values/shell-words.ts";
 import { invalid, parseChoice } from "../../project/values/values.ts";
@@ -6,6 +9,8 @@ import { deploy } from "../deploy/pipeline.ts";
 import { withToolService } from "../deploy/run-tool.ts";
 import { defaultTimeout } from "../deploy/submit.ts";
 import { withChangeGuardFlags } from "../guard/choose-action.ts";
+import { hasUnreadInput } from "../input/unread-input.ts";
+import { awaitStart } from "../jobs/follow-run.ts";
 import type { ProjectFlags } from "../project/open-project.ts";
 import { withProjectFlags } from "../project/open-project.ts";
 import { attachToRun, processRequestFields, throwNotStarted } from "../relay/attach-run.ts";
@@ -16,6 +21,7 @@ import { withImageFlags } from "./deploy.ts";
 
 interface RunOptions extends ExecOptions, ProjectFlags {
   entrypoint?: string;
+  detach?: boolean;
   deps: boolean;
   build?: boolean;
   resolveImage: string;
@@ -31,6 +37,7 @@ export function addServiceRun(service: Command, open: OpenSession): void {
     .argument("<service>", "the service, or a slot such as db.2 for its volumes")
     .argument("[command...]", "follows the image's entrypoint (default: the service's command)")
     .option("--build", "build and run the service as the project has it now, without deploying it")
+    .option("-d, --detach", "print the run's name, and let the command outlive this client")
     .option("--entrypoint <command>", 'replace the entrypoint; "" runs the command by itself')
     .option("-e, --env <variable>", "set an environment variable, NAME=value", collect)
     .option("-i, --interactive", "connect standard input (the default)")
@@ -48,6 +55,8 @@ export function addServiceRun(service: Command, open: OpenSession): void {
     .action(async (name: string, words: string[], options: RunOptions) => {
       checkExecOptions(options);
       parseChoice("--resolve-image", options.resolveImage, resolveChoices);
+      if (options.detach && options.interactive)
+        throw invalidArgument("a detached command gets no input; leave out --interactive");
       const command = words[0] === "--" ? words.slice(1) : words;
       if (options.entrypoint === "" && command.length === 0) {
         throw invalid("--entrypoint", "", "a program, or empty with a command after the service");
@@ -80,11 +89,11 @@ async function deployDependencies(
 ) {
   const print = (text: string) => void process.stderr.write(`${escapeControlInLines(text)}\n`);
   print(`Deploying its dependencies first: ${services.join(", ")}`);
-  const flags = { ...options, deps: false, waitTimeout: defaultTimeout };
+  const flags = { ...options, deps: false, detach: false, waitTimeout: defaultTimeout };
   await deploy({ ...session, print, terminal: false }, flags, services);
 }
 
-/** Resolves with the command's exit code. */
+/** Resolves with the command's exit code, or with 0 once a detached command has started. */
 async function run(
   session: Session,
   name: string,
@@ -100,6 +109,24 @@ async function run(
     Entrypoint: entrypoint,
     ...processRequestFields(command, options),
   };
+  if (options.detach) {
+    if (options.interactive === undefined && hasUnreadInput())
+      session.warn("standard input is not read, because the command is detached");
+    const detached = {
+      ...body,
+      AttachStdin: false,
+      Tty: options.tty ?? false,
+      Detach: true,
+    };
+    const { Name } = await client.services.run(service, detached, {
+      onWarning: session.warn,
+    });
+    // A daemon of the previous release ignores `Detach`, and only prepares an attached command.
+    if (!Name) throw new Error("this daemon cannot detach a command; upgrade it first");
+    session.print(Name);
+    await awaitStart(session, Name);
+    return 0;
+  }
   const { Id } = await client.services.run(service, body);
-  return await attachToRun(session, Id, body);
+  return await attachToRun(session, must(Id, "the ID of the command"), body, detachAdvice);
 }

@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { formatPort } from "../../project/values/ports.ts";
 import { withChangeGuardFlags } from "../guard/choose-action.ts";
+import { nextRunLines, nextRunText } from "../jobs/run-texts.ts";
 import { withLogFlags } from "../logs/print-lines.ts";
 import { autoscaleLines } from "../output/autoscale.ts";
 import { addInspect } from "../output/inspect.ts";
@@ -26,6 +27,7 @@ import {
   type Session,
   withListFlags,
 } from "../session.ts";
+import type { Column } from "../text/list.ts";
 import { addServiceFailures } from "./service-failures.ts";
 import { addServicePause } from "./service-pause.ts";
 import { addServiceRebalance } from "./service-rebalance.ts";
@@ -100,11 +102,8 @@ function addQueries(service: Command, open: OpenSession): void {
       const tasks = await session.client.tasks.list({ filters });
       await printTasks(session, tasks, options);
       if (options.quiet === true || options.format !== undefined) return;
-      for (const line of services.flatMap((inspected) =>
-        autoscaleLines(inspected, session.now()),
-      )) {
-        session.print(line);
-      }
+      const scalings = services.flatMap((inspected) => autoscaleLines(inspected, session.now()));
+      for (const line of [...scalings, ...nextRunLines(services)]) session.print(line);
     });
   addInspect(service, open, {
     description: "Show details of services",
@@ -150,8 +149,12 @@ export function printServices(
     replicasText(service),
     (service.Spec.TaskTemplate.ContainerSpec?.Image ?? "").split("@")[0] ?? "",
     (service.Endpoint.Ports ?? []).map(formatPort).join(", "),
+    nextRunText(service),
   ]);
-  printList(session, columns, rows, options);
+  const nextRun: Column[] = services.some(nextRunText)
+    ? [["NEXT RUN", "NextRun"]]
+    : [["NEXT RUN", "NextRun", "hidden"]];
+  printList(session, [...columns, ...nextRun], rows, options);
 }
 
 function modeName({ Spec: { Mode } }: ServiceJson): string {

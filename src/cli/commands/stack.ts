@@ -26,6 +26,7 @@ import { guardStackDeploy } from "../guard/guard-stack-deploy.ts";
 import { findingMessage } from "../guard/review-findings.ts";
 import { addStackLogs } from "../logs/stack-logs.ts";
 import { jsonOption } from "../output/json-option.ts";
+import { keptFileLines } from "../output/kept-files.ts";
 import { redactDiff, type ValueFlags, withValueFlag } from "../output/redact-values.ts";
 import { dryRun, tryDryRun } from "../plan/dry-run.ts";
 import { makePlan } from "../plan/make-plan.ts";
@@ -230,12 +231,12 @@ async function deploy(session: Session, name: string, flags: DeployFlags): Promi
   const waitTimeoutMs = parseDuration("--wait-timeout", flags.waitTimeout ?? defaultTimeout) / 1e6;
   const { plan, onUndo } = await buildStackPlan(session, name, flags);
   if (flags.dryRun === true) {
-    await guardStackDeploy(session, plan, flags, onUndo);
+    await guardStackDeploy(session, { stack: name, plan }, flags, onUndo);
     await showPlan(session, plan, flags);
     return;
   }
   await checkNoReleaseInProgress(session, name);
-  const guarded = await guardStackDeploy(session, plan, flags, onUndo);
+  const guarded = await guardStackDeploy(session, { stack: name, plan }, flags, onUndo);
   session.setUnfinished?.("run the command again to deploy the rest");
   await deployStack(session, guarded.plan, {
     extras: guarded.extras,
@@ -259,10 +260,16 @@ async function diff(session: Session, name: string, options: DiffOptions): Promi
   const { plan } = await buildStackPlan(session, name, options);
   // Only the daemon can tell which secrets have changed. If any have, repeat the dry run with them.
   const firstDryRun = await tryDryRun(session, withChangedSecrets(plan, []), prune);
-  const fullPlan = withChangedSecrets(plan, firstDryRun?.ChangedSecrets ?? []);
-  const result = firstDryRun?.ChangedSecrets.length
-    ? await dryRun(session, fullPlan, prune)
-    : firstDryRun;
+  const fullPlan = withChangedSecrets(
+    plan,
+    firstDryRun?.ChangedSecrets ?? [],
+    firstDryRun?.KeptFiles,
+  );
+  for (const line of keptFileLines(firstDryRun?.KeptFiles, plan)) session.print(line);
+  const result =
+    firstDryRun?.ChangedSecrets.length || firstDryRun?.KeptFiles
+      ? await dryRun(session, fullPlan, prune)
+      : firstDryRun;
   for (const finding of firstDryRun?.Findings ?? []) session.warn(findingMessage(finding));
   printChanges(session, fullPlan, options, result?.Services);
 }
@@ -270,10 +277,13 @@ async function diff(session: Session, name: string, options: DiffOptions): Promi
 async function showPlan(session: Session, plan: StackPlan, options: DiffOptions): Promise<void> {
   const { prune = false } = options;
   const firstDryRun = await dryRun(session, withChangedSecrets(plan, []), prune);
-  const fullPlan = withChangedSecrets(plan, firstDryRun.ChangedSecrets);
+  const fullPlan = withChangedSecrets(plan, firstDryRun.ChangedSecrets, firstDryRun.KeptFiles);
+  for (const line of keptFileLines(firstDryRun.KeptFiles, plan)) session.print(line);
   // Repeat the dry run, because services that use a changed secret get new tasks.
   const result =
-    firstDryRun.ChangedSecrets.length > 0 ? await dryRun(session, fullPlan, prune) : firstDryRun;
+    firstDryRun.ChangedSecrets.length > 0 || firstDryRun.KeptFiles
+      ? await dryRun(session, fullPlan, prune)
+      : firstDryRun;
   printChanges(session, fullPlan, options, result.Services);
   session.print(`\nPlacement:\n${escapeControlInLines(placementText(result))}`);
   const refused = result.Services.filter(({ Refusal }) => Refusal !== "").map(({ Name }) => Name);

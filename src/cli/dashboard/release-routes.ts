@@ -4,10 +4,11 @@ import type { ReleaseCreatedJson, ReleaseJson } from "../../api/wire/release.ts"
 import { field } from "../../base/json-field.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
 import { checkStackName } from "../../project/names.ts";
-import { rollbackLosses } from "../../project/undo-checks/rollback-losses.ts";
 import { changesText, releaseDiffText } from "../deploy/release-texts.ts";
+import { lossesOf, lossText } from "../deploy/rollback/guard-rollback.ts";
+import { renderTodaysValues } from "../deploy/rollback/todays-values.ts";
 import { cancelRelease, createRelease, getRelease, listReleases } from "../stacks/release-calls.ts";
-import { readMask } from "../stacks/stored-values.ts";
+import { readMask, readValuesIfAllowed } from "../stacks/stored-values.ts";
 import { answerHeaders, splitFindings } from "./answers.ts";
 import { countField, textField } from "./fields.ts";
 import type { JsonCall } from "./route.ts";
@@ -29,15 +30,25 @@ export async function releaseDiff(call: JsonCall): Promise<string> {
  */
 export async function rollBackStack(call: JsonCall): Promise<RollbackJson> {
   const [session, stack, to] = [sessionOf(call), stackOf(call), countField(call.body, "to")];
-  const [mask, releases] = await Promise.all([
+  const [mask, releases, values] = await Promise.all([
     readMask(session, stack),
     listReleases(session, stack),
+    readValuesIfAllowed(session, stack),
   ]);
+  const Values = field(call.body, "restoreValues") === true ? "restore" : "auto";
+  const options = { Revision: values?.Revision, Rollback: { Values } } as const;
+  const content =
+    Values === "auto" ? await renderTodaysValues(session, stack, to, options) : undefined;
+  const request = { ...options, ...content };
   const headers = answerHeaders(session, call.body);
   const requestRollback = async (isDryRun: boolean) =>
     maskJson(
       rollbackJson(
-        await createRelease(session, stack, {}, { isDryRun, to, ...(!isDryRun && { headers }) }),
+        await createRelease(session, stack, request, {
+          isDryRun,
+          to,
+          ...(!isDryRun && { headers }),
+        }),
         releases,
       ),
       mask,
@@ -55,16 +66,14 @@ export async function undoRelease(call: JsonCall): Promise<object> {
   const number = countField(call.body, "number");
   if ((await getRelease(session, stack, number, { isBrief: true })).State !== "deploying")
     throw new ApiError(409, `Release ${number} of ${stack} is no longer being deployed.`);
-  await cancelRelease(session, stack);
+  await cancelRelease(session, stack, number);
   return {};
 }
 
-function rollbackJson(
-  { Release, Unchanged, Warnings, Findings }: ReleaseCreatedJson,
-  releases: readonly ReleaseJson[],
-): RollbackJson {
+function rollbackJson(created: ReleaseCreatedJson, releases: readonly ReleaseJson[]): RollbackJson {
+  const { Release, Unchanged, Warnings, Findings } = created;
   const diff = Unchanged ? "" : changesText(Release, false);
-  const losses = Unchanged ? [] : rollbackLosses(releases, Release).map(({ text }) => text);
+  const losses = lossesOf(releases, created).map(lossText);
   const { questions } = splitFindings(Findings);
   const warnings = [...losses, ...Warnings].filter(
     (text) => !questions.some(({ Text }) => Text === text),

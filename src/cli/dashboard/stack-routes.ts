@@ -14,6 +14,7 @@ import { releaseContent } from "../../project/plan/release-request.ts";
 import type { OnUndo } from "../../project/schema/decode-objects.ts";
 import { removeStack } from "../deploy/stack-removal.ts";
 import { showAndAwaitRelease } from "../deploy/submit.ts";
+import { keptFileLines } from "../output/kept-files.ts";
 import { dryRun } from "../plan/dry-run.ts";
 import { makePlan, readLogins } from "../plan/make-plan.ts";
 import { createRelease } from "../stacks/release-calls.ts";
@@ -98,7 +99,7 @@ async function planDraft(
   // Resolve only edited image names: after a rollback, an unchanged tag still points to the bad image.
   const initialPlan = await makePlan(session, draft.name, model, "edited");
   const result = await dryRun(session, initialPlan, draft.prune);
-  const plan = withChangedSecrets(initialPlan, result.ChangedSecrets);
+  const plan = withChangedSecrets(initialPlan, result.ChangedSecrets, result.KeptFiles);
   const refusals = result.Services.flatMap(({ Name, Refusal }) =>
     Refusal === "" ? [] : [`service ${Name} would be refused: ${Refusal}`],
   );
@@ -116,7 +117,9 @@ async function planDraft(
     errors: refusals.map((message) => ({ message })),
     warnings: [
       ...problems.warnings,
-      ...[...printed, ...plan.warnings].map((message) => ({ message })),
+      ...[...printed, ...plan.warnings, ...keptFileLines(result.KeptFiles)].map((message) => ({
+        message,
+      })),
       ...notices.map((message) => ({ message })),
     ],
     plan: {

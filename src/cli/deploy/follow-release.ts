@@ -23,7 +23,7 @@ export async function awaitRelease(
 ): Promise<ReleaseJson> {
   const show = releaseProgress(session);
   const waitHint = `\`skep stack history ${Stack} ${number} --wait\` waits for its outcome`;
-  const continuesNote = `the cluster goes on with release ${number}\n${waitHint}, and \`skep stack rollback ${Stack}\` undoes it`;
+  const continuesNote = `the cluster goes on with release ${number}\n${waitHint}, and \`skep stack rollback ${Stack} --cancel ${number}\` undoes it`;
   const interrupted = new Interrupted(`interrupted: ${continuesNote}`);
   session.setUnfinished?.(continuesNote);
   const observe = async () => {

@@ -5,6 +5,7 @@ import type {
 } from "../../api/wire/release.ts";
 import { normalizeArchitecture } from "../../base/architectures.ts";
 import { inGoUnits } from "../../base/duration.ts";
+import { privateContents } from "../../project/checkout/private-contents.ts";
 import { pruneModeOf } from "../../project/load/locate-project.ts";
 import { scopedName } from "../../project/names.ts";
 import type { BuildOverrides } from "../../project/plan/build-flags.ts";
@@ -28,6 +29,7 @@ import { beginCheckoutDeploy } from "../checkout/open-checkout.ts";
 import { checkDuplicateStack, recordCheckout } from "../checkout/record-checkout.ts";
 import { compareSources, composeFileNames } from "../checkout/source-findings.ts";
 import { type GuardFlags, undoGuard } from "../checkout/undo-guard.ts";
+import { keptFileLines } from "../output/kept-files.ts";
 import { makePlan, readLogins } from "../plan/make-plan.ts";
 import { convertProjectMounts } from "../plan/place-folders.ts";
 import { gitCommitOf, identifyProjectFolder } from "../project/git-commit.ts";
@@ -241,7 +243,7 @@ async function provideActiveImages(
 
 // Returns what the release records about its sources. Also adds findings where they differ from the last deploy.
 async function recordSources(
-  { session, flags, overrides, project }: DeployContext,
+  { flags, overrides, project }: DeployContext,
   { compose: { redeploy, inputs, secretVersions }, checkoutDeploy, targets }: DeployInputs,
   built: BuiltStack,
   pulledAt: Record<string, string>,
@@ -253,14 +255,14 @@ async function recordSources(
     }),
     secretVersions,
   };
-  const { findings, unreadFiles, warnings } = compareSources(project, checkoutDeploy, redeploy, [
+  const { findings, unreadFiles } = compareSources(project, checkoutDeploy, redeploy, [
     ...builds.buildArgsByService.keys(),
     ...builds.skippedServices,
   ]);
-  for (const warning of warnings) session.warn(warning);
   checkoutDeploy.findings.push(...findings, ...droppedBuildArguments(redeploy, builds));
+  const own = privateContents(project.stack, built.model, checkoutDeploy.checkout, process.env);
   return {
-    ...(await recordCheckout(checkoutDeploy, pulledAt, unreadFiles)),
+    ...(await recordCheckout(checkoutDeploy, pulledAt, unreadFiles, own)),
     Files: composeFileNames(project),
     ...(inputs && { Inputs: { ...inputs, Builds: buildRecords(redeploy, builds) } }),
   };
@@ -311,6 +313,7 @@ async function awaitOutcome(
   { plan, request, recentServices }: Awaited<ReturnType<typeof planRelease>>,
   built: BuiltStack,
 ): Promise<void> {
+  for (const line of keptFileLines(created.KeptFiles, plan)) session.print(line);
   if (flags.expires && !flags.dryRun) session.print(expiryText(stack, flags.expires));
   if (!created.Unchanged) await warnOfArchitectures(session, built.images);
   const outcome = { plan, untouched: request.Untouched, recentServices: await recentServices };

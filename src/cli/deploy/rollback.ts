@@ -40,11 +40,14 @@ export function addRollback(parent: Command, open: OpenSession): void {
           "only undo this release, and only if it is still being deployed",
         ).conflicts("to"),
       )
-      .option(
-        "--keep-variables",
-        "give the earlier release today's stored variables and rotated secrets",
+      .addOption(
+        new Option(
+          "--restore-values",
+          "also restore the secrets and stored variables of the earlier release",
+        ).conflicts(["keepVariables", "cancel"]),
       )
-      .option("--keep-changes", "keep rotated secrets, and what was changed by hand")
+      .option("--keep-variables", "pass over a release that changed only secrets or variables")
+      .option("--keep-changes", "keep what was changed by hand; implies --keep-variables")
       .option("--allow-downgrade", "also return databases to their earlier images"),
   ).action((name: string | undefined, flags: RollbackFlags) =>
     rollback(diffSession(open(), flags), name, flags),
@@ -93,11 +96,11 @@ async function undoRunningDeploy(
 ): Promise<void> {
   const title = `release ${release.Number} of stack ${release.Stack}`;
   if (flags.dryRun) throw new Error(`${title} is being deployed, and a rollback would undo it`);
-  if (flags.keepVariables || flags.keepChanges || flags.allowDowngrade || flags.onUndo)
+  if (flags.restoreValues || flags.keepChanges || flags.allowDowngrade || flags.onUndo)
     session.warn(
-      "--keep-variables, --keep-changes, --allow-downgrade and --on-undo do not apply when a running deploy is undone",
+      "--restore-values, --keep-changes, --allow-downgrade and --on-undo do not apply when a running deploy is undone",
     );
-  await cancelRelease(session, release.Stack);
+  await cancelRelease(session, release.Stack, release.Number);
   session.print(`Undoing ${title}, which was being deployed`);
   const ended = flags.detach
     ? undefined

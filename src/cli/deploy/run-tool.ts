@@ -37,6 +37,7 @@ const comparisonTimeoutMs = 10_000;
 interface ToolFlags extends ProjectFlags, ChangeGuardFlags {
   readonly withRegistryAuth?: boolean;
   readonly build?: boolean;
+  readonly detach?: boolean;
 }
 
 /**
@@ -69,6 +70,7 @@ export async function withToolService<T>(
   const silent = { ...session, print: () => {} };
   const plan = await planTool(silent, tool.project, tool.key, flags);
   const service = must(plan.services[0], "the tool's service").name;
+  let isLeftToLeader = false;
   try {
     await deployStack(silent, plan, {
       prune: false,
@@ -77,13 +79,15 @@ export async function withToolService<T>(
       quiet: true,
       waitTimeoutMs: 0,
     });
+    isLeftToLeader = flags.detach === true;
     return await run(service);
   } finally {
-    // The leader removes these objects if this process cannot.
+    // The leader removes these objects if this process cannot, and after a detached command.
     const files = (["secrets", "configs"] as const).flatMap((kind) =>
       plan[kind].map(({ request }) => [kind, request.Name] as const),
     );
-    for (const [kind, name] of [["services", service] as const, ...files]) {
+    const objects = isLeftToLeader ? [] : [["services", service] as const, ...files];
+    for (const [kind, name] of objects) {
       await session.client[kind].remove(name).catch((error: unknown) => {
         if (!hasStatus(error, 404))
           session.warn(`${kind}/${name} was not removed: ${formatUserError(error)}`);

@@ -7,15 +7,16 @@ import {
   differingNames,
   finalizeInputs,
   noInputs,
+  storeChange,
 } from "../../project/variables/changed-inputs.ts";
-import {
-  applyInputsEdit,
-  applyStoredEdit,
-  type EnvCommand,
-  editOf,
-} from "../../project/variables/edit-stored.ts";
+import { applyCommand, type EnvCommand } from "../../project/variables/edit-stored.ts";
 import { releasedServices } from "../../project/variables/recorded/input-groups.ts";
-import { secretValues, storedEntries } from "../../project/variables/stored-files.ts";
+import {
+  removedNames,
+  secretValues,
+  storedEntries,
+  storedNames,
+} from "../../project/variables/stored-files.ts";
 import type { DiffSession } from "../deploy/diff-json.ts";
 import {
   changesExitCode,
@@ -67,7 +68,7 @@ export async function applyChange(
         )
       : undefined;
   const printNotes = () => {
-    for (const text of editNotes(command, next, { from, to })) session.warn(text);
+    for (const text of editNotes(stack, command, next, { from, to })) session.warn(text);
   };
   const doneMessage =
     command.kind === "unset" && !changesStore && differingNames(from, to).length === 0
@@ -118,13 +119,13 @@ export async function applyChange(
 // exceeded.
 function planEdit({ stack, values }: EnvTarget, command: EnvCommand) {
   const { Stored, Imports, Inputs: from = noInputs, Release, Revision } = values;
-  const edit = editOf(command, values, from.Files);
-  const next = applyStoredEdit(values, edit);
+  const edited = applyCommand(values, command, from.Files);
+  const next = command.kind === "clear" ? { ...edited, Sources: [] } : edited;
   checkVariables(Object.fromEntries(storedEntries(next)));
-  checkEnvTexts(next.Imports?.Files.map(({ Path, Text }) => Path + Text) ?? []);
-  const requestedNames = [...edit.names.keys()];
+  checkEnvTexts(next.Imports.Files.map(({ Path, Text }) => Path + Text));
+  const requestedNames = namesOf(command, values);
   const editInputs = (recorded: InputsJson): InputsJson => {
-    const inputs = applyInputsEdit(recorded, edit);
+    const inputs = applyCommand(recorded, command, recorded.Files);
     // An import applies only the values that it changes, so that manual overrides of the others survive.
     const Changed =
       command.kind === "import"
@@ -137,14 +138,20 @@ function planEdit({ stack, values }: EnvTarget, command: EnvCommand) {
       BasedOn: Release,
     };
   };
-  const change: VariableChangeJson = {
-    Set: Object.fromEntries(
-      Object.entries(next.Stored).filter(([name, value]) => Stored[name] !== value),
-    ),
-    Unset: Object.keys(Stored).filter((name) => !Object.hasOwn(next.Stored, name)),
-    Imports: next.Imports,
-    Revision,
-  };
-  const changesStore = !isDeepStrictEqual([Stored, Imports], [next.Stored, change.Imports]);
+  const change: VariableChangeJson = { ...storeChange(values, next), Revision };
+  const changesStore = !isDeepStrictEqual([Stored, Imports], [next.Stored, next.Imports]);
   return { from, to: editInputs(from), edit: editInputs, next, change, changesStore };
+}
+
+function namesOf(command: EnvCommand, values: StackValuesJson): readonly string[] {
+  switch (command.kind) {
+    case "set":
+      return Object.keys(command.values);
+    case "import":
+      return Object.keys(command.file.Values);
+    case "unset":
+      return command.names;
+    case "clear":
+      return [...storedNames(values), ...removedNames(values)];
+  }
 }

@@ -6,7 +6,7 @@ import { differingNames } from "../../project/variables/changed-inputs.ts";
 import type { EnvCommand } from "../../project/variables/edit-stored.ts";
 import { dotenvsOf } from "../../project/variables/env-texts.ts";
 import { fileDefinitions, sourceTitle } from "../../project/variables/sources.ts";
-import { importedAt, overridesOf, storedNames } from "../../project/variables/stored-files.ts";
+import { importedAt, overridesOf } from "../../project/variables/stored-files.ts";
 import type { ValuesPlan } from "../plan/plan-values.ts";
 
 /** The confirmation message of a `skep env` command. */
@@ -33,32 +33,20 @@ export function doneText(stack: string, command: EnvCommand, isDryRun: boolean):
  * `from` and `to` are the current release's inputs before and after it.
  */
 export function editNotes(
+  stack: string,
   command: EnvCommand,
   next: StoredJson,
   { from, to }: { readonly from: InputsJson; readonly to: InputsJson },
 ): string[] {
-  if (command.kind === "unset")
-    return fallbacksOf(command.names, { ...to, ...next }).map(
-      ({ name, title }) =>
-        `${name} has its value of ${title} again; add --from-files to remove that too`,
+  if (command.kind === "unset" || command.kind === "clear") {
+    const names = command.kind === "unset" ? command.names : differingNames(from, to);
+    const fallbacks = [
+      ...groupBy(fallbacksOf(names, { ...to, ...next }), ({ title }) => title),
+    ].map(
+      ([title, variables]) =>
+        `${title} supplies ${abbreviateNames(variables.map(({ name }) => name))} again; add --from-files to remove that too`,
     );
-  if (command.kind === "clear") {
-    const changed = differingNames(from, to);
-    const fallbacks = fallbacksOf(changed, { ...to, ...next });
-    const exposed = storedNames(from).filter((name) => !changed.includes(name));
-    const gone = changed.filter((name) => !fallbacks.some((fallback) => fallback.name === name));
-    return [
-      ...[...groupBy(fallbacks, ({ title }) => title)].map(
-        ([title, variables]) =>
-          `${title} supplies ${abbreviateNames(variables.map(({ name }) => name))} again`,
-      ),
-      ...(exposed.length > 0
-        ? [
-            `the recorded env files keep the values of ${abbreviateNames(exposed)}, which are no longer hidden; \`skep env import\` hides them again, and \`skep env unset ${exposed[0]}\` removes one`,
-          ]
-        : []),
-      ...(gone.length > 0 ? [`no recorded env file has ${abbreviateNames(gone)}`] : []),
-    ];
+    return command.kind === "unset" ? [...fallbacks, ...coveredLineNotes(names, from)] : fallbacks;
   }
   if (command.kind !== "import") return [];
   const { Path, Values } = command.file;
@@ -73,11 +61,11 @@ export function editNotes(
   return [
     ...overridden.map(
       (name) =>
-        `${name} keeps the value that overrides this file; \`skep env unset ${name}\` ends that`,
+        `${name} keeps the value that was set since its line last changed; \`skep env set -p ${stack} ${name}\` changes it`,
     ),
     ...(Path === "" ? [] : staying).map(
       (name) =>
-        `${name} stays, although ${Path} no longer has it; \`skep env unset ${name}\` removes it`,
+        `${name} stays, although ${Path} no longer has it; \`skep env unset -p ${stack} ${name}\` removes it`,
     ),
   ];
 }
@@ -102,6 +90,20 @@ export function planNotes({ skipped, unused }: Pick<ValuesPlan, "skipped" | "unu
   ];
 }
 
+// Somebody who only meant to end a `set` may expect the line that it has overridden.
+function coveredLineNotes(names: readonly string[], { Stored, Imports }: StoredJson): string[] {
+  return (Imports?.Files ?? []).flatMap(({ Path, Values }) => {
+    const covered = names.filter(
+      (name) =>
+        Object.hasOwn(Stored, name) && Object.hasOwn(Values, name) && Values[name] !== Stored[name],
+    );
+    return covered.map(
+      (name) =>
+        `the earlier value of ${name} from ${Path || "an import"} is removed too; to have it back, set it again`,
+    );
+  });
+}
+
 // The sources that supply these variables now, in any of the env files.
 function fallbacksOf(
   names: readonly string[],
@@ -116,9 +118,7 @@ function fallbacksOf(
     fileDefinitions(inputs, [{ path, copy: recorded.findLast(({ Path }) => Path === path) }]),
   );
   return names.flatMap((name) => {
-    const titles = perFile
-      .flatMap((definitions) => definitions(name)[0]?.source ?? [])
-      .map(sourceTitle);
+    const titles = perFile.flatMap((definitions) => definitions(name)[0] ?? []).map(sourceTitle);
     return titles.length > 0 ? { name, title: [...new Set(titles)].join(" and ") } : [];
   });
 }

@@ -5,8 +5,9 @@ import { byText } from "../../base/lists.ts";
 import { abbreviateNames } from "../../project/undo-checks/finding.ts";
 import { noInputs } from "../../project/variables/changed-inputs.ts";
 import type { EnvCommand } from "../../project/variables/edit-stored.ts";
-import { isEnvFile, valuesIn } from "../../project/variables/env-texts.ts";
-import { storedNames } from "../../project/variables/stored-files.ts";
+import { isEnvFile, placeholdersIn, valuesIn } from "../../project/variables/env-texts.ts";
+import { withCopiesInStore } from "../../project/variables/migrations/recorded-copies.ts";
+import { removedNames, storedNames } from "../../project/variables/stored-files.ts";
 import { diffSession } from "../deploy/diff-json.ts";
 import { parseWaitTimeout, retryIfStackChanged, withReleaseFlags } from "../deploy/submit.ts";
 import { confirm } from "../input/confirm.ts";
@@ -41,9 +42,7 @@ export function addEnvCommands(program: Command, open: OpenSession): void {
       await runEnvChange(session, stack, flags, () => ({ kind: "set", values }));
     });
   withChangeFlags(env.command("import"))
-    .description(
-      "Store an env file, which then overrides that file in every checkout; other variables are kept",
-    )
+    .description("Store the variables of an env file; other variables are kept")
     .argument("<file>", "such as .env, or - for standard input")
     .option("--as <path>", "the name under which the project reads this file")
     .action(async (file: string, flags: Flags & ImportFlags) => {
@@ -58,10 +57,10 @@ export function addEnvCommands(program: Command, open: OpenSession): void {
       );
     });
   withChangeFlags(env.command("unset"))
-    .description("Remove variables, also from the running services")
+    .description("Remove variables from the store, and so from the running services")
     .argument("[key...]")
-    .option("--all", "remove all stored variables, so that the env files of the last deploy apply")
-    .option("--from-files", "remove a variable that overrides an env file from that file too")
+    .option("--all", "remove all stored variables and env files")
+    .option("--from-files", "also ignore the variables in the env files that Git tracks")
     .action(async (names: string[], flags: Flags & UnsetFlags) =>
       runEnvChange(diffSession(open(), flags), await requireStackName(flags), flags, (target) =>
         unsetCommand(target, names, flags),
@@ -94,8 +93,8 @@ async function runEnvChange(
     const target = await fetchTarget(session, stack);
     const { values } = target;
     const command = commandFor(target);
-    // `Marks` records the last `env set` or `env unset` of each variable, including removed ones.
-    const isEmpty = storedNames(values).length + Object.keys(values.Imports.Marks).length === 0;
+    const isEmpty =
+      storedNames(values).length + removedNames(values).length + values.Imports.Files.length === 0;
     if (command.kind === "clear" && isEmpty) {
       await warnIfUnknown(session, "stack", stack);
       return session.print(`Stack ${stack} has no stored variables.`);
@@ -130,17 +129,23 @@ function unsetCommand(
   if (all)
     return fromFiles ? { kind: "unset", names: storedNames(values), fromFiles } : { kind: "clear" };
   const { Inputs = noInputs, Imports } = values;
-  const known = [
-    // After a rollback, the services may have a variable that is no longer stored.
+  const stored = [
+    // Services may still run with a variable that is no longer stored.
     ...[values, Inputs, ...(Inputs.Earlier ?? [])].flatMap(storedNames),
-    ...Object.keys(Imports.Marks),
-    ...Inputs.Files.filter(isEnvFile).flatMap(({ Text }) => [...valuesIn(Text).keys()]),
+    ...removedNames(values),
+    ...Imports.Files.flatMap(({ Text }) => placeholdersIn(Text)),
   ];
-  const unknown = names.filter((name) => !known.includes(name));
+  const inGit = Inputs.Files.filter(isEnvFile).flatMap(({ Text }) => [...valuesIn(Text).keys()]);
+  const unknown = names.filter(
+    (name) => !stored.includes(name) && !(fromFiles && inGit.includes(name)),
+  );
+  const hint = unknown.some((name) => inGit.includes(name))
+    ? "; to remove a variable of an env file in Git, edit that file or add --from-files"
+    : "";
   if (unknown.length > 0)
     throw new ClusterError(
       "NOT_FOUND",
-      `stack ${stack} has no variable ${unknown.join(", ")}, so nothing was changed`,
+      `stack ${stack} has no ${hint && "stored "}variable ${unknown.join(", ")}, so nothing was changed${hint}`,
     );
   return { kind: "unset", names: [...new Set(names)], fromFiles };
 }
@@ -153,7 +158,7 @@ async function fetchTarget(session: Session, stack: string): Promise<EnvTarget> 
     session.client.variables.values(stack),
   ];
   await Promise.allSettled([releases, values]);
-  return { stack, releases: await releases, values: await values };
+  return { stack, releases: await releases, values: withCopiesInStore(await values) };
 }
 
 async function requireStackName(flags: ProjectFlags): Promise<string> {

@@ -1,6 +1,7 @@
 import { noContext } from "../../project/semantics/draft.ts";
 import { invalid } from "../../project/values/values.ts";
 import { noInputs } from "../../project/variables/changed-inputs.ts";
+import { withCopiesInStore } from "../../project/variables/migrations/recorded-copies.ts";
 import { inputGroups, releasedServices } from "../../project/variables/recorded/input-groups.ts";
 import { pendingVariables } from "../../project/variables/recorded/pending.ts";
 import { runningVariables } from "../../project/variables/recorded/running-variables.ts";
@@ -72,7 +73,7 @@ async function readDetails(
     return { envNames: env.map((variable) => variable.replace(/=.*/s, "")) };
   }
   const [values, releases, stackServices, capabilities] = await Promise.all([
-    session.client.variables.values(stack),
+    session.client.variables.values(stack).then(withCopiesInStore),
     session.client.releases.list(stack),
     listStackServices(session, stack),
     readNodeCapabilities(session),

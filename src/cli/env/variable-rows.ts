@@ -1,6 +1,7 @@
 import type { StoredJson, VariableJson } from "../../api/wire/variables.ts";
 import { byText, groupBy } from "../../base/lists.ts";
 import type { RunningVariable } from "../../project/variables/recorded/running-variables.ts";
+import { removedNames } from "../../project/variables/stored-files.ts";
 
 /** What `skep env ls` knows about a stack. Only users who may deploy it can read more than names. */
 export interface StackVariables {
@@ -17,7 +18,7 @@ export interface VariableRow {
   readonly name: string;
   /** Undefined if the store has no value for it. */
   readonly variable: VariableJson | undefined;
-  /** What `skep env` last did to it: "set", "imported", "reset" or "removed". */
+  /** What has stored it: "set", "imported" or "deployed". Or "removed". */
   readonly stored: string;
   readonly source: string;
   readonly overrides: string;
@@ -32,12 +33,14 @@ export function variableRows({
   running = [],
   pending,
 }: StackVariables): VariableRow[] {
-  const marks = new Map(Object.entries(stored?.Imports?.Marks ?? {}));
+  const marks = new Map(
+    Object.entries(stored?.Imports?.Marks ?? {}).filter(([, mark]) => mark !== "reset"),
+  );
   const usesByName = groupBy(running, ({ name }) => name);
   const names = new Set([
     ...variables.map(({ Name }) => Name),
     ...envNames,
-    ...marks.keys(),
+    ...(stored ? removedNames(stored) : []),
     ...usesByName.keys(),
     ...(pending?.keys() ?? []),
   ]);

@@ -88,7 +88,7 @@ const flagEquivalents: readonly (readonly [commands: string, flags: string, text
     "--json",
     "--format json prints JSON, and --filter service=STACK_SERVICE chooses a service",
   ],
-  ["exec run", "-d --detach", "end the line with & to run it in the background of your shell"],
+  ["exec", "-d --detach", "`skep service run -d SERVICE COMMAND` runs it in a task of its own"],
   [
     "run",
     "-P --service-ports --publish",

@@ -140,6 +140,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   "service run": [
     "skep service run web sh",
     "skep service run web ./manage.py migrate",
+    "skep service run -d web ./manage.py backfill",
     "skep service run db psql -h db -U postgres < dump.sql",
   ],
   "service debug": [
@@ -148,6 +149,11 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     "skep service debug --image alpine:3 -u root web",
   ],
   "service exec": ["skep service exec -it web sh", "skep service exec web.2 cat /etc/hosts"],
+  "job ls": ["skep job ls", "skep job ls report"],
+  "job inspect": ["skep job inspect -f '{{.State}} {{.ExitCode}}' shop_report-m5x2k9qa"],
+  "job logs": ["skep job logs -f shop_report-m5x2k9qa"],
+  "job cancel": ["skep job cancel shop_report-m5x2k9qa"],
+  "job run": ["skep job run report"],
   "service pause": ["skep service pause web"],
   "service resume": ["skep service resume web"],
   "route maintenance on": [

@@ -100,6 +100,7 @@ export async function reportVolumes(session: Session, nodeId: string, name: stri
   }
   if (volumes.isDown && volumes.running.length + volumes.unconfirmed.length > 0)
     session.warn(unconfirmedText(name));
+  for (const run of volumes.runs) session.warn(runText(run, name));
   for (const { Note } of volumes.stuck) session.warn(Note);
   warnOfStayingVolumes(session, name, volumes.staying);
   warnOfUnusedVolumes(session, name, volumes.unused);
@@ -118,20 +119,19 @@ export async function waitUntilEmpty(
   let startMs = session.now();
   let lastUnblockedAtMs = startMs;
   for (;;) {
-    const { running, unconfirmed, isDown, moving, stuck, staying, unused, moved } = await withRetry(
-      session,
-      () => readDrainState(session, nodeId),
-    );
+    const state = await withRetry(session, () => readDrainState(session, nodeId));
+    const { running, unconfirmed, isDown, moving, stuck, staying, unused, moved, runs } = state;
     for (const { ServiceID } of [...running, ...unconfirmed]) services.add(ServiceID ?? "");
     for (const { ID } of moving) seenMoving.add(ID);
     const arrived = moved.filter(({ ID }) => seenMoving.has(ID));
     progress.show([
       `${running.length} tasks on ${name}${isDown ? ", which is down" : ""}`,
+      ...runs.map((run) => runText(run, name)),
       ...[...arrived, ...moving].map(progressLine),
     ]);
     // A "switching" volume has not yet finished changing over to its new copy.
     const isSwitching = arrived.some(({ State }) => State === "switching");
-    if (running.length + moving.length + stuck.length === 0 && !isSwitching) {
+    if (running.length + runs.length + moving.length + stuck.length === 0 && !isSwitching) {
       if (unconfirmed.length > 0) session.warn(unconfirmedText(name));
       warnOfStayingVolumes(session, name, staying);
       if (blockedAdvice === undefined) warnOfUnusedVolumes(session, name, unused);
@@ -153,6 +153,7 @@ export async function waitUntilEmpty(
     }
     if (timeoutMs === undefined && moving.some(({ Transfer }) => Transfer)) startMs = session.now();
     if (session.now() - startMs > (timeoutMs ?? idleMs)) {
+      if (runs[0] !== undefined) throw new Error(runText(runs[0], name));
       throw new Error(
         moving.length > 0
           ? `${name} still has ${volumesPhrase(moving)}; the drain continues, look at skep volume ls --cluster`
@@ -195,12 +196,25 @@ async function readDrainState(session: Session, nodeId: string) {
     isBlocked(item) && stopsBlocked(node?.Spec.Labels ?? {});
   return {
     running,
+    runs: isDown ? [] : await detachedRunsOn(session, nodeId),
     isDown,
     unconfirmed: live.filter(isUnconfirmed),
     ...volumes,
     stuck: stuck.filter((item) => !stays(item)),
     staying: volumes.stuck.filter(stays),
   };
+}
+
+// A detached command cannot move, since it must not start twice. A drain lets it finish.
+async function detachedRunsOn({ client }: Session, nodeId: string): Promise<string[]> {
+  const runs = (await client.jobRuns.list().catch(ignoring(404))) ?? [];
+  return runs
+    .filter(({ Kind, EndedAt }) => Kind === "detached" && EndedAt === undefined)
+    .flatMap(({ Name, Tasks }) => (Tasks[0]?.NodeID === nodeId ? Name : []));
+}
+
+function runText(run: string, name: string): string {
+  return `run ${run} stays on ${name} until it ends; to stop it, run "skep job cancel ${run}"`;
 }
 
 function unconfirmedText(name: string): string {

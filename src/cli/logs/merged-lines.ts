@@ -14,8 +14,10 @@ import { sortedByTime } from "./sort-lines.ts";
 const retryMs = 1_000;
 
 /** The object whose logs to read, with query parameters to filter them. */
-export interface LogTarget extends Ref<"services" | "tasks" | "stacks"> {
+export interface LogTarget extends Ref<"services" | "tasks" | "stacks" | "jobRuns"> {
   readonly query?: Options<LogQuery>;
+  /** Whether the log is complete. Following then ends after one more request. */
+  readonly hasEnded?: () => Promise<boolean>;
 }
 
 /**
@@ -54,6 +56,7 @@ export async function* mergedLines(
   while (flags.follow && !isOver()) {
     if (problem !== undefined) warn(formatUserError(problem));
     problem = undefined;
+    const isLast = await target.hasEnded?.();
     const { sinceSeconds, isNew } = seen.resume();
     const query = { follow: 1, since: Math.max(since, sinceSeconds), until, grep };
     const lines = await withRetry(session, () => request(session, target, query));
@@ -62,7 +65,9 @@ export async function* mergedLines(
       seen.add(line);
       yield line;
     }
-    if (!isOver() && !(await pause(session.interrupted, retryMs))) return;
+    if (isLast) return problem === undefined ? undefined : warn(formatUserError(problem));
+    const isExpectedEnd = target.hasEnded !== undefined && problem === undefined;
+    if (!isOver() && !(await pause(session.interrupted, isExpectedEnd ? 0 : retryMs))) return;
   }
   if (problem !== undefined && !session.interrupted.aborted) throw problem;
 }

@@ -31,7 +31,7 @@ export interface LogFlags extends LogFilterFlags {
 /** Copies an object's logs to standard output and standard error, until they end or Ctrl-C is pressed. */
 export async function copyLogs(
   session: Session,
-  { kind, id }: Ref<"services" | "tasks" | "stacks" | "containers">,
+  { kind, id }: Ref<"services" | "tasks" | "stacks" | "containers" | "jobRuns">,
   flags: LogFlags,
 ): Promise<void> {
   const { prefix, timestamps = false, details = false } = flags;

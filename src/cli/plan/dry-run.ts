@@ -20,6 +20,10 @@ export async function dryRun(
     Secrets: plan.secrets
       .filter(({ action }) => action === "check" || action === "labels")
       .map(({ request }) => request),
+    // Only the leader knows whether a config's different content is stale.
+    Configs: plan.configs
+      .filter(({ action }) => action === "changed")
+      .map(({ request }) => request),
   });
 }
 

@@ -8,7 +8,6 @@ import { serviceNameOf } from "../../project/names.ts";
 import { withOwnNetworks } from "../../project/plan/own-networks.ts";
 import { releaseContent } from "../../project/plan/release-request.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
-import type { UpContext } from "../../project/semantics/draft.ts";
 import { noContext } from "../../project/semantics/draft.ts";
 import type { ChangedPart } from "../../project/variables/recorded/changed-part.ts";
 import { changedPart, joinParts } from "../../project/variables/recorded/changed-part.ts";
@@ -36,7 +35,9 @@ export interface ValuesPlan {
 export interface ValuesChange {
   readonly from: InputsJson;
   /** Applies the new values to the inputs of one group of services. */
-  edit(inputs: InputsJson): InputsJson;
+  edit(inputs: InputsJson, groupIndex: number): InputsJson;
+  /** The new values change neither images nor builds, as in a rollback. */
+  readonly keepsImages?: boolean;
 }
 
 /**
@@ -46,7 +47,7 @@ export interface ValuesChange {
 export async function planValues(
   session: Session,
   stack: string,
-  { from, edit }: ValuesChange,
+  { from, edit, keepsImages = false }: ValuesChange,
   services: readonly ServiceJson[],
 ): Promise<ValuesPlan | Blocker> {
   const deployedSpecs = services.map(({ Spec }) => Spec);
@@ -59,8 +60,13 @@ export async function planValues(
   const parts: GroupPlan[] = [];
   // After partial deploys, services may stem from different inputs. The first group is that of the last deploy.
   const serviceNames = deployedSpecs.map(({ Name }) => Name);
-  for (const group of inputGroups(from, serviceNames)) {
-    const part = await planGroup(session, group, edit(group.inputs), context, services);
+  for (const [index, group] of inputGroups(from, serviceNames).entries()) {
+    const to = edit(group.inputs, index);
+    const change = readChange(group, to, context, keepsImages);
+    const part =
+      "blocker" in change
+        ? change
+        : await planGroup(session, stack, { ...change, group, to }, services);
     if ("blocker" in part) return part;
     parts.push(part);
   }
@@ -85,14 +91,11 @@ interface GroupPlan extends EvaluatedChange, ChangedPart {
 
 async function planGroup(
   session: Session,
-  group: InputGroup,
-  to: InputsJson,
-  context: UpContext,
+  stack: string,
+  change: Omit<GroupPlan, keyof ChangedPart>,
   services: readonly ServiceJson[],
 ): Promise<GroupPlan | Blocker> {
-  const { stack } = context;
-  const change = readChange(group, to, context);
-  if ("blocker" in change) return change;
+  const { to } = change;
   const prepare = async (reporter: Session, rendered: StackModel) => {
     const model = to.Preview ? withOwnNetworks(stack, rendered) : rendered;
     // Identical mounts produce no difference, so they need no conversion.
@@ -117,7 +120,7 @@ async function planGroup(
     services,
   };
   const fullPlan = await makePlan(session, stack, after, "always", undefined, baseline);
-  return { ...change, ...changedPart(stack, fullPlan, { ...change, before, after }), group, to };
+  return { ...change, ...changedPart(stack, fullPlan, { ...change, before, after }) };
 }
 
 // Skipped services keep their previous inputs, so the change stays pending for them.

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Command } from "commander";
 import { type InputsJson, noImports, type ValuesJson } from "../../api/wire/variables.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
@@ -6,8 +7,9 @@ import { type UpNotes, upNotes } from "../../project/plan/present-services.ts";
 import { problemLine } from "../../project/problems.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import { noContext, type UpContext } from "../../project/semantics/draft.ts";
-import { noInputs } from "../../project/variables/changed-inputs.ts";
+import { noInputs, storeChange } from "../../project/variables/changed-inputs.ts";
 import { checkoutNotes } from "../../project/variables/checkout-notes.ts";
+import type { Store } from "../../project/variables/fill/source-records.ts";
 import { checkNothingHidden } from "../../project/variables/hidden-texts.ts";
 import { readCheckout } from "../../project/variables/read-checkout.ts";
 import type { Redeploy } from "../../project/variables/recorded/build-records.ts";
@@ -16,6 +18,7 @@ import {
   withSecretVersions,
 } from "../../project/variables/recorded/build-records.ts";
 import { inputGroups, releasedServices } from "../../project/variables/recorded/input-groups.ts";
+import { secretValues } from "../../project/variables/stored-files.ts";
 import { collect, type Session } from "../session.ts";
 import { listStackServices } from "../stacks/stack-state.ts";
 import { missingFileFallback } from "./missing-files.ts";
@@ -74,7 +77,7 @@ export async function loadProject(
 ): Promise<LoadedProject> {
   const { stack } = project;
   const baseContext = { ...noContext, stack, named, convertsAll: flags.asCompose ?? false };
-  const [services, nodes, { values, copied, lines }, releases] = await Promise.all([
+  const [services, nodes, { values, current, lines }, releases] = await Promise.all([
     listStackServices(session, stack),
     readNodeCapabilities(session),
     readDeployValues(session, project, flags.envFrom),
@@ -98,7 +101,8 @@ export async function loadProject(
     values ?? { Stored: {}, Imports: noImports, Release: 0, Hidden: [] },
     (setting) => ({ ...context, profiles: profilesOf(setting, flags) }),
   );
-  const { model, problems, setting, inputs } = reading;
+  const { model, problems, setting, inputs, store } = reading;
+  session.hide?.(secretValues(inputs, [stack, ...project.sources.map(({ text }) => text)]));
   checkNothingHidden(project.sources, context.deployedSpecs);
   problems.refuseDropped();
   problems.check();
@@ -106,7 +110,7 @@ export async function loadProject(
   const variableNotes = checkoutNotes(checkout, reading);
   const releasedNames = releasedServices(releases, services).map(({ Spec }) => Spec.Name);
   // Before the first release, `values.Inputs` belongs to the stack that `--env-from` names, so ignore it.
-  const releasedInputs = values?.Release ? values.Inputs : undefined;
+  const releasedInputs = values?.Release ? store.before.Inputs : undefined;
   const redeploy = { reading, groups: inputGroups(releasedInputs ?? noInputs, releasedNames) };
   const versions = secretVersions(redeploy);
   return {
@@ -117,10 +121,18 @@ export async function loadProject(
     setting,
     preview,
     revision: values?.Revision,
-    inputs: values && { ...inputs, ...copied, Preview: preview.kind },
+    inputs: current && { ...inputs, ...changeFields(current, store.after), Preview: preview.kind },
     lines: [...lines, ...variableNotes.lines, ...notes.lines, ...retainedFileNotes],
     warnings: [...problems.warnings.map(problemLine), ...variableNotes.warnings, ...notes.warnings],
   };
+}
+
+// What the release stores when it succeeds.
+function changeFields(before: Store, after: Store): Partial<InputsJson> {
+  const stateOf = ({ Stored, Imports, Sources = [] }: Store) => [Stored, Imports, Sources];
+  if (isDeepStrictEqual(stateOf(before), stateOf(after))) return {};
+  const { Set: values, Unset, Imports } = storeChange(before, after);
+  return { Changed: [...Object.keys(values), ...Unset], NextImports: Imports };
 }
 
 /** Reads the project as for its first deploy, without asking a cluster. */

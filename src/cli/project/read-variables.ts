@@ -1,12 +1,13 @@
 import { existsSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
-import type { InputsJson, StackValuesJson } from "../../api/wire/variables.ts";
+import type { StackValuesJson } from "../../api/wire/variables.ts";
 import { decodeText } from "../../base/decode-text.ts";
 import { checkoutName } from "../../client/connection/client-name.ts";
 import { findGitRoot, gitTracks } from "../../project/checkout/git-ignored.ts";
 import { checkStackName } from "../../project/names.ts";
 import { copiedStored } from "../../project/variables/edit-stored.ts";
-import type { Checkout } from "../../project/variables/read-checkout.ts";
+import { withCopiesInStore } from "../../project/variables/migrations/recorded-copies.ts";
+import type { Checkout } from "../../project/variables/read-inputs.ts";
 import { secretValues, storedNames } from "../../project/variables/stored-files.ts";
 import type { Session } from "../session.ts";
 import { readValuesIfAllowed } from "../stacks/stored-values.ts";
@@ -17,8 +18,8 @@ import { readBytes } from "./read-files.ts";
 export interface DeployValues {
   /** Undefined if the user may not read them. The deploy itself reports that. */
   readonly values: StackValuesJson | undefined;
-  /** The variables copied with `--env-from`, for the release to store. */
-  readonly copied?: Pick<InputsJson, "Changed" | "NextImports">;
+  /** The stack's own, without those that `--env-from` copies. */
+  readonly current: StackValuesJson | undefined;
   readonly lines: readonly string[];
 }
 
@@ -33,15 +34,15 @@ export async function readDeployValues(
   if (from !== undefined) checkStackName(from);
   const current = await readValuesIfAllowed(session, stack);
   session.hide?.(current?.Hidden ?? []);
-  if (from === undefined || current?.Release) return { values: current, lines: [] };
-  const source = await session.client.variables.values(from);
+  if (from === undefined || current?.Release) return { values: current, current, lines: [] };
+  const source = withCopiesInStore(await session.client.variables.values(from));
   const { Inputs, Compose, Release } = source;
   if (Release === 0 && storedNames(source).length === 0)
     throw new Error(
       `--env-from: stack ${from} has neither variables nor a release; \`skep env set -p ${from} KEY=VALUE\` gives it a variable`,
     );
   session.hide?.(secretValues(source, [stack, ...sources.map(({ text }) => text)]));
-  const { Stored, Imports = source.Imports } = copiedStored(current ?? { Stored: {} }, source);
+  const { Stored, Imports } = copiedStored(current ?? { Stored: {} }, source);
   const currentNames = current ? storedNames(current) : [];
   const names = storedNames(source).filter((name) => !currentNames.includes(name));
   const values = {
@@ -54,7 +55,7 @@ export async function readDeployValues(
     ...(Inputs && { Inputs }),
   };
   const line = `Stack ${stack} starts with the variables of stack ${from}: ${names.join(", ") || "none is stored"}`;
-  return { values, copied: { Changed: names, NextImports: Imports }, lines: [line] };
+  return { values, current, lines: [line] };
 }
 
 /** The project with the environment and the files of this machine. */

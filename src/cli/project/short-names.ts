@@ -17,8 +17,9 @@ export interface Scope {
 /** Whether a command only reads the objects that it names. One that changes them refuses an ambiguous name. */
 export type NameUse = "read" | "change";
 
-/** The subcommands of `service` and `volume` that only read. */
+/** The subcommands of `service`, `job` and `volume` that only read. */
 const readingCommands = [
+  "ls",
   "ps",
   "inspect",
   "logs",

@@ -28,6 +28,7 @@ export async function attachToRun(
   { client, interrupted }: Session,
   Id: string,
   { AttachStdin: interactive, Tty: tty }: Readonly<Record<"AttachStdin" | "Tty", boolean>>,
+  lostAdvice = "",
 ): Promise<number> {
   if (interrupted.aborted) return interruptedExitCode;
   const streams = await client.attach({ kind: "runs", id: Id });
@@ -47,7 +48,9 @@ export async function attachToRun(
   if (hasDisconnected) return interruptedExitCode;
   const ended = await client.runs.inspect(Id).catch(() => null);
   if (isOutputComplete && typeof ended?.ExitCode === "number") return ended.ExitCode;
-  process.stderr.write("\r\nThe command was ended: the connection to the daemon was lost\r\n");
+  process.stderr.write(
+    `\r\nThe command was ended: the connection to the daemon was lost${lostAdvice}\r\n`,
+  );
   return connectionLostExitCode;
 }
 

@@ -83,12 +83,13 @@ export function routesOfServices(services: readonly ServiceJson[]): RouteFilter 
 export async function throwUnlessDone(
   session: Session,
   outcome: Outcome | undefined,
-  note: string,
+  note: string | (() => Promise<string>),
 ): Promise<void> {
   if (outcome?.kind === "failed")
-    throw await buildTaskError(session, outcome.message, outcome.taskId);
-  if (outcome?.kind === "blocked" && outcome.part === "tasks")
-    throw new Error(escapeControlInLines([...outcome.causes, note].join("\n")));
+    throw await buildTaskError(session, outcome.message, outcome.taskId, outcome.advice);
+  if (outcome?.kind !== "blocked" || outcome.part !== "tasks") return;
+  const text = typeof note === "string" ? note : await note();
+  throw new Error(escapeControlInLines([...outcome.causes, text].join("\n")));
 }
 
 // The change has succeeded, so an error here must not fail the command. dockerd, for one, has no routes.

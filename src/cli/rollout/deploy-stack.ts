@@ -10,12 +10,12 @@ import { withVersions } from "../../project/plan/file-versions.ts";
 import { checkOrphans, findHandoverPath } from "../../project/plan/handovers.ts";
 import {
   changesService,
-  type FileStep,
   type ServiceStep,
   type StackPlan,
   specToSend,
 } from "../../project/plan/plan-stack.ts";
 import { afterReview } from "../guard/guarded-writes.ts";
+import { keptFileLines } from "../output/kept-files.ts";
 import { formatUserError, type Session } from "../session.ts";
 import { delegateRegistryLogins } from "../stacks/delegate-logins.ts";
 import { requirePortAddresses, withExplicitHostIps } from "./bound-ports.ts";
@@ -72,8 +72,8 @@ export async function deployStack(
     await session.client.networks.create(network);
   }
   const ids = {
-    secrets: await putFiles(session, "secret", plan.secrets, options.extras),
-    configs: await putFiles(session, "config", plan.configs),
+    secrets: await putFiles(session, "secret", plan, options.extras),
+    configs: await putFiles(session, "config", plan),
   };
   const graceMs = options.hasOwnTimeout ? {} : releaseGraceMs;
   const deployed = new Map<string, string>();
@@ -114,11 +114,11 @@ export async function deployStack(
 async function putFiles(
   session: Session,
   noun: "secret" | "config",
-  steps: readonly FileStep[],
+  plan: StackPlan,
   extras?: RequestExtras,
 ): Promise<Map<string, string>> {
   const ids = new Map<string, string>();
-  for (const { request, present: current, action } of steps) {
+  for (const { request, present: current } of plan[`${noun}s`]) {
     const { Name } = request;
     if (current === undefined) {
       session.print(`Creating ${noun} ${Name}`);
@@ -127,9 +127,9 @@ async function putFiles(
       continue;
     }
     ids.set(Name, current.id);
-    if (action === "keep") continue;
+    // Equal content is sent too, so that the leader knows what was deployed last.
     const query = { ...extras, version: current.version };
-    // The response has a body only if the data has changed.
+    // The response has a body only if the data differs.
     const version = await session.client[`${noun}s`]
       .update(current.id, request, query)
       .catch((error: unknown) => {
@@ -137,6 +137,9 @@ async function putFiles(
       });
     if (!version?.ID) continue;
     ids.set(Name, version.ID);
+    for (const line of keptFileLines(version.Kept ? [{ Kind: noun, Name }] : [], plan))
+      session.print(line);
+    if (!version.Changed) continue;
     session.print(`Updating ${noun} ${Name}`);
     for (const name of version.UpdatedServices) session.print(`Updating its user ${name}`);
     for (const warning of version.Warnings) session.warn(warning);

@@ -14,6 +14,8 @@ interface Failed {
   readonly message: string;
   /** The task whose last log lines explain the failure. */
   readonly taskId?: string | undefined;
+  /** What to do about it. It follows the task's error. */
+  readonly advice?: string | undefined;
 }
 
 /** How the wait of a changing command ends. */

@@ -14,19 +14,21 @@ export async function buildTaskError(
   session: Session,
   message: string,
   taskId = "",
+  advice?: string,
 ): Promise<Error> {
-  if (taskId === "") return new Error(message);
-  let text = message;
+  const tail = advice === undefined ? "" : `; ${advice}`;
+  if (taskId === "") return new Error(message + tail);
+  let [text, log] = [message, ""];
   try {
     const task = await session.client.tasks.inspect(taskId);
     const { Err = "" } = task.Status;
     if (!message.includes(Err)) text += `: ${Err}`;
     const lines = await lastLines(session, task);
-    if (lines !== "") text += `\nits last log lines:\n${lines}`;
+    if (lines !== "") log = `\nits last log lines:\n${lines}`;
   } catch {
     // The details are best effort and must not mask the failure.
   }
-  return new Error(escapeControlInLines(text));
+  return new Error(escapeControlInLines(text + tail + log));
 }
 
 async function lastLines(session: Session, { ID, Spec }: TaskJson): Promise<string> {

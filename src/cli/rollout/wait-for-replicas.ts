@@ -51,7 +51,7 @@ export async function waitForAddedReplicas(
     };
   };
   const { outcome } = await awaitOutcome(session, observe, { graceMs: serviceGraceMs });
-  await throwUnlessDone(session, outcome, blockedNote(before));
+  await throwUnlessDone(session, outcome, () => blockedNote(session, before));
 }
 
 /** The tasks of a service, without those of slots that were scaled away. */

@@ -1,4 +1,5 @@
-import { updateReason } from "../../api/wire/reasons.ts";
+import { pauseCommands } from "../../api/syntax/reasons/pause-commands.ts";
+import { isUpdatePaused, updateReason } from "../../api/wire/reasons.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { isScheduled } from "../../project/values/skep-labels.ts";
 import { Progress } from "../output/progress.ts";
@@ -48,6 +49,16 @@ export async function waitForService(
     const { service, tasks, nodes } = await observeService(session, serviceId);
     const awaitsSchedule = isScheduled(service.Spec.Labels ?? {}) && options.force !== true;
     if (service.Stopped || awaitsSchedule) return { change: { kind: "done" }, value: [service] };
+    // The write has begun no run, so the tasks are those of an earlier one.
+    if (service.AwaitsRun && (options.rollback || !isJob(service.Spec))) {
+      const { State, Message } = service.UpdateStatus ?? {};
+      const isRolledBack = State === "rollback_completed" && !options.rollback;
+      const message = `service rolled back without a run: ${Message}`;
+      return {
+        change: isRolledBack ? { kind: "failed", message } : { kind: "done" },
+        value: [service],
+      };
+    }
     const state = convergenceOf(service, tasks, nodes);
     if (!quiet) progress.show(progressLines(state, session.terminal));
     stableSinceMs = state.converged ? (stableSinceMs ?? session.now()) : undefined;
@@ -64,7 +75,11 @@ export async function waitForService(
   const graceMs = untilMs === undefined ? serviceGraceMs : {};
   const { outcome, value } = await awaitOutcome(session, observe, { graceMs, untilMs });
   const [service, state] = value;
-  await throwUnlessDone(session, outcome, blockedNote(service));
+  const advised =
+    outcome?.kind === "failed"
+      ? { ...outcome, advice: await adviceAfterPause(session, service) }
+      : outcome;
+  await throwUnlessDone(session, advised, () => blockedNote(session, service));
   if (outcome === undefined)
     return session.print(
       `\nOperation continuing in background.\nUse \`skep service ps ${serviceId}\` to check progress.`,
@@ -77,9 +92,34 @@ export async function waitForService(
 }
 
 /** Says what becomes of a change that is blocked. */
-export function blockedNote({ Spec, UpdateStatus }: ServiceJson): string {
-  const undo = `; to undo the update, run "skep service rollback ${Spec.Name}"`;
-  return `service ${Spec.Name} is blocked, and the cluster keeps trying${UpdateStatus?.State === "updating" ? undo : ""}`;
+export async function blockedNote(
+  { client }: Session,
+  { ID, Spec, UpdateStatus }: ServiceJson,
+): Promise<string> {
+  const note = `service ${Spec.Name} is blocked, and the cluster keeps trying`;
+  if (UpdateStatus?.State !== "updating") return note;
+  const revisions = await client.services.revisions(ID).catch(() => []);
+  const current = revisions.find(({ IsCurrent }) => IsCurrent);
+  if (current === undefined) return note;
+  return `${note}; to undo the update, run "skep service rollback ${Spec.Name} --if-revision ${current.Number}"`;
+}
+
+async function adviceAfterPause(
+  { client }: Session,
+  service: ServiceJson,
+): Promise<string | undefined> {
+  if (isJob(service.Spec) || !isUpdatePaused(service)) return undefined;
+  const revisions = await client.services.revisions(service.ID).catch(() => []);
+  const [current, target] = [
+    revisions.find(({ IsCurrent }) => IsCurrent),
+    revisions.find(({ IsTarget }) => IsTarget),
+  ];
+  const isUndoable =
+    current?.Cause === "update" && current.Outcome !== "completed" && !target?.IsCurrent;
+  return (
+    current &&
+    pauseCommands(service.Spec.Name, current.Number, isUndoable ? target?.Number : undefined)
+  );
 }
 
 // `stableMs` is how long the service has been converged, or -1. `unrequested` is set unless the command is a rollback.

@@ -1,5 +1,7 @@
 import type { Command } from "commander";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
+import { temporaryRunIn } from "../../api/syntax/temporary-label.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
 import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { byText } from "../../base/lists.ts";
 import { invalid } from "../../project/values/values.ts";
@@ -50,17 +52,20 @@ async function listRunningServices(session: Session, flags: ProjectFlags): Promi
     const text = "name a service, or run the command in the folder of a compose file";
     throw invalidArgument(text);
   }
-  // `Standing` is the service's health, as evaluated by the leader.
   const names = (await listServicesWithStatus(session, stack))
-    .filter(
-      ({ Spec, Stopped, Standing }) => !isJob(Spec) && !Stopped && Standing?.State !== "completed",
-    )
+    .filter(isMeantToServe)
     .map(({ Spec }) => Spec.Name);
   if (names.length > 0) return names.sort(byText);
   throw new ClusterError(
     "NOT_FOUND",
     `stack ${stack} has no running service; \`skep deploy\` starts it`,
   );
+}
+
+// A script whose run has failed, was cancelled or was rolled back must not run unless it is named.
+function isMeantToServe({ Spec, Stopped, Standing, AwaitsRun }: ServiceJson): boolean {
+  const hasEnded = Standing?.State === "completed" || Standing?.State === "stopped";
+  return !(isJob(Spec) || Stopped || hasEnded || AwaitsRun || temporaryRunIn(Spec.Labels));
 }
 
 async function restart(

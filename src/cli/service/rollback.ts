@@ -4,7 +4,6 @@ import type { RevisionJson } from "../../api/wire/revision.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
-import { invalid } from "../../project/values/values.ts";
 import { withChangeGuardFlags } from "../guard/choose-action.ts";
 import { guardedWrite } from "../guard/guarded-writes.ts";
 import { redactDiff, type ValueFlags, withValueFlag } from "../output/redact-values.ts";
@@ -13,9 +12,17 @@ import type { OpenSession, Session } from "../session.ts";
 import { readMask } from "../stacks/stored-values.ts";
 import { kebabCase } from "./field-flags.ts";
 import type { ServiceFlags } from "./flags.ts";
+import {
+  ifRevisionOption,
+  inspectAtRevision,
+  parseRevision,
+  type RevisionFlags,
+} from "./if-revision.ts";
 import { rollbackChanges } from "./rollback-preview.ts";
 
-type RollbackFlags = ServiceFlags & ValueFlags & { readonly to?: string };
+type RollbackFlags = ServiceFlags &
+  RevisionFlags &
+  ValueFlags & { readonly to?: string; readonly restoreValues?: boolean };
 
 /** Adds `skep service rollback`. */
 export function addServiceRollback(service: Command, open: OpenSession): void {
@@ -26,6 +33,8 @@ export function addServiceRollback(service: Command, open: OpenSession): void {
       "--to <revision>",
       "a number from `service history` (default: the newest other completed revision)",
     )
+    .option("--restore-values", "also restore the secrets and stored variables of that revision")
+    .addOption(ifRevisionOption())
     .option("-d, --detach", "do not wait until the service has converged")
     .option("-q, --quiet", "do not show progress")
     .action(async (name: string, flags: RollbackFlags) => rollbackService(open(), name, flags));
@@ -38,15 +47,14 @@ export async function rollbackService(
   flags: RollbackFlags,
 ): Promise<void> {
   checkRollback(flags);
-  const to = flags.to === undefined ? undefined : parseRevision(flags.to);
-  const service = await session.client.services.inspect(name);
+  const to = flags.to === undefined ? undefined : parseRevision("--to", flags.to);
+  const service = await inspectAtRevision(session, name, flags);
   const listed = session.client.services.revisions(service.ID);
   // Without --to, the command also works with dockerd, which has no revisions.
   const revisions = await (to === undefined ? listed.catch(ignoring(403, 404)) : listed);
   const target = revisions?.find((revision) =>
     to === undefined ? revision.IsTarget : revision.Number === to,
   );
-  const summary = target && (await summaryOf(session, service, target, flags));
   const { Warnings } = await guardedWrite(
     session,
     flags,
@@ -55,9 +63,11 @@ export async function rollbackService(
         ...extras,
         version: service.Version.Index,
         rollback: to ?? "previous",
+        ...(flags.restoreValues && { restoreValues: true }),
       }),
     { noun: "rollback" },
   );
+  const summary = target && (await summaryOf(session, service, target, flags));
   if (summary) session.note?.(summary);
   for (const warning of Warnings ?? []) session.warn(warning);
   session.print(name);
@@ -74,8 +84,9 @@ async function summaryOf(
   flags: RollbackFlags,
 ): Promise<string> {
   const { Name, Labels } = service.Spec;
-  const chosen = flags.to === undefined ? undefined : target.Spec;
-  const changes = await rollbackChanges(session.client, service, chosen);
+  // The leader keeps some of today's settings, so only its result shows what has changed.
+  const { Spec } = await session.client.services.inspect(service.ID);
+  const changes = await rollbackChanges(session.client, { ...service, PreviousSpec: Spec });
   if (changes.length === 0) return "";
   const heading = target.IsCurrent
     ? `Undoing the last scaling of ${Name}, which stays at revision ${target.Number}:`
@@ -85,11 +96,6 @@ async function summaryOf(
   return `${heading}\n${stack ? (await readMask(session, stack))(diff) : diff}`;
 }
 
-function parseRevision(text: string): number {
-  if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
-  throw invalid("--to", text, "the number of a revision, which `skep service history` lists");
-}
-
 const onByDefault = { resolveImage: true, healthcheck: true };
 
 // A rollback restores a spec unchanged, so it cannot be combined with other flags.
@@ -97,7 +103,9 @@ function checkRollback(flags: ServiceFlags): void {
   const allowedFlags = [
     "rollback",
     "to",
+    "restoreValues",
     "showValues",
+    "ifRevision",
     "detach",
     "quiet",
     "yes",

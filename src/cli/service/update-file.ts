@@ -26,9 +26,9 @@ export async function updateFile(
     await awaitRoutes(session, ({ Options }) => Options.some((text) => text.startsWith(option)));
   const problems: string[] = [];
   for (const service of UpdatedServices) {
-    const { Spec } = await client.services.inspect(service);
-    if (isJob(Spec)) {
-      session.print(`Job ${service} has it from its next run on`);
+    const { Spec, AwaitsRun } = await client.services.inspect(service);
+    if (isJob(Spec) || AwaitsRun) {
+      session.print(`${isJob(Spec) ? "Job" : "Service"} ${service} has it from its next run on`);
       continue;
     }
     session.print(`Updating service ${service}`);
@@ -38,6 +38,6 @@ export async function updateFile(
     );
   }
   if (problems.length === 0) return;
-  const revertHint = `to go back, run "skep ${noun} update ${name}" with the former content, or "skep service rollback" for a paused service`;
+  const revertHint = `to go back, run "skep ${noun} update ${name}" with the former content`;
   throw new Error([...problems, `${noun} ${name} keeps the new content; ${revertHint}`].join("\n"));
 }

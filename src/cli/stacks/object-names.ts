@@ -11,6 +11,7 @@ export type NameSource = (session: Session, signal?: AbortSignal) => Promise<rea
  */
 export const objectNames = {
   service: async ({ client }) => (await client.services.list()).map(({ Spec }) => Spec.Name),
+  run: async ({ client }) => (await client.jobRuns.list()).map(({ Name }) => Name),
   secret: async ({ client }) => (await client.secrets.list()).map(({ Spec }) => Spec.Name),
   config: async ({ client }) => (await client.configs.list()).map(({ Spec }) => Spec.Name),
   network: async ({ client }) => (await client.networks.list()).map(({ Name }) => Name),

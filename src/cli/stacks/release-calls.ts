@@ -67,9 +67,13 @@ export async function createRelease(
   );
 }
 
-/** Undoes the release that is being deployed. */
-export async function cancelRelease(session: Session, stack: string): Promise<void> {
-  await session.client.releases.cancel(stack, { Client: clientName() });
+/** Undoes a release. Rejects unless it is being deployed. */
+export async function cancelRelease(
+  session: Session,
+  stack: string,
+  number: number,
+): Promise<void> {
+  await session.client.releases.cancel(stack, { Client: clientName(), Release: number });
 }
 
 /** Deletes a stack's release history, which also aborts a release in progress. */
@@ -82,6 +86,6 @@ export function throwIfReleaseInProgress([newest]: readonly ReleaseJson[]): void
   if (newest === undefined || !isReleaseInProgress(newest)) return;
   const { Number: number, Stack, User } = newest;
   throw new Error(
-    `release ${number} of stack ${Stack}, by ${User}, is being deployed; try again when it has ended, or undo it with \`skep stack rollback ${Stack}\``,
+    `release ${number} of stack ${Stack}, by ${User}, is being deployed; try again when it has ended, or undo it with \`skep stack rollback ${Stack} --cancel ${number}\``,
   );
 }

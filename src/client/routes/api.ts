@@ -32,6 +32,7 @@ import type { DelegatedLoginsJson } from "../../api/wire/release.ts";
 import type * as body from "../../api/wire/requests.ts";
 import type { RevisionJson } from "../../api/wire/revision.ts";
 import type { MaintenanceJson, RouteListJson, RouteTopJson } from "../../api/wire/route.ts";
+import type { JobRunJson, StartedRunJson } from "../../api/wire/run.ts";
 import type { SecretJson } from "../../api/wire/secret.ts";
 import type * as service from "../../api/wire/service.ts";
 import type {
@@ -161,13 +162,20 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     resume: this.at("/services/{id}/resume").post<void>,
     stop: this.at("/services/{id}/stop").post<void>,
     start: this.at("/services/{id}/start").post<void>,
-    run: this.at("/services/{id}/run").send<Created, body.RunJson>,
+    run: this.at("/services/{id}/run").send<Partial<Created & StartedRunJson>, body.RunJson>,
+    trigger: this.at("/services/{id}/trigger").post<StartedRunJson>,
     logs: this.at("/services/{id}/logs").getStream<Stream, LogQuery>,
     revisions: this.at("/services/{id}/revisions").get<RevisionJson[]>,
     failures: this.at("/services/{id}/failures").get<problem.FailureJson[]>,
     metrics: this.at("/services/{id}/metrics").get<MetricsHistoryJson, Strings<"seconds">>,
     dryRun: this.at("/services/dry-run").send<DryRunResponseJson, body.DryRunJson>,
     withheld: this.at(privilegesDryRunPath).send<WithheldKeysJson, { Services: Spec[] }>,
+  };
+  readonly jobRuns = {
+    list: this.at("/swarm/runs").get<JobRunJson[], Strings<"service">>,
+    inspect: this.at("/swarm/runs/{name}").get<JobRunJson>,
+    logs: this.at("/swarm/runs/{name}/logs").getStream<Stream, LogQuery>,
+    cancel: this.at("/swarm/runs/{name}/cancel").post<void>,
   };
   readonly tasks = {
     list: this.at("/tasks").get<TaskJson[], Filtered>,
@@ -204,7 +212,7 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     rollBack: this.at("/stacks/{name}/rollback").send<Released, Rollback, To>,
     dryRunRollBack: this.at("/stacks/{name}/rollback/dry-run").send<Released, Rollback, To>,
     delegateLogins: this.at("/stacks/{name}/logins").send<void, DelegatedLoginsJson>,
-    cancel: this.at("/stacks/{name}/cancel").send<void, { Client: string }>,
+    cancel: this.at("/stacks/{name}/cancel").send<void, { Client: string; Release: number }>,
     removeAll: this.at("/stacks/{name}/releases").delete<void>,
   };
   readonly routes = {
@@ -320,7 +328,11 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
 
 /** Identifies an object by kind and ID, for calls such as `api[kind].logs(id)`. */
 export type Ref<Kind> = { readonly kind: Kind; readonly id: string };
-export type UpdateQuery = Versioned & { registryAuthFrom: "spec"; rollback: "previous" | number };
+export type UpdateQuery = Versioned & {
+  registryAuthFrom: "spec";
+  rollback: "previous" | number;
+  restoreValues: boolean;
+};
 export type LogQuery = Period & {
   tail: string | number;
   service: readonly string[];

@@ -15,6 +15,7 @@ import { servicesWithImplicitAccess } from "../../model/networks/cloud-metadata.
 import { toTimestamp } from "../../model/time.ts";
 import type { ClusterApi } from "../../rest/backend/cluster-api.ts";
 import type { NetworkBackend } from "../../rest/backend/networks.ts";
+import { oneOffCommand } from "../../rest/backend/runs.ts";
 import type { Backend, LocalNode, ServiceLogsRequest } from "../../rest/backend.ts";
 import { serviceDefinition } from "../../rpc/load-proto.ts";
 import type { StandaloneContainers } from "../../worker/containers/standalone-containers.ts";
@@ -184,10 +185,8 @@ function createLocalNode(deps: BackendDeps): Omit<LocalNode, "runDiskCommand"> {
     events: (sinceMs, signal) => events.follow(sinceMs, signal),
     execInTask: (taskId, { args, env, consoleSize = null, ...options }) =>
       platformOf(swarm).exec({ ...options, taskId, args: [...args], env: [...env], consoleSize }),
-    async prepareRun({ id: serviceId, specVersion }, { slot, entrypoint, ...command }) {
-      const oneOff = { serviceId, specVersion: specVersion?.index ?? 0, slot, entrypoint };
-      return (stdin, signal) => platformOf(swarm).exec({ ...command, oneOff, stdin, signal });
-    },
+    prepareRun: async (service, request) => (stdin, signal) =>
+      platformOf(swarm).exec({ ...oneOffCommand(service, request), stdin, signal }),
     prepareRelay: (request) => (stdin, signal) =>
       platformOf(swarm).exec({ ...request, stdin, signal }),
     checkLogPattern: (pattern) => host.runtime.containerLogs.searches.check(pattern),

@@ -7,6 +7,7 @@ import { Answers, acceptedIn } from "../components/answers.tsx";
 import { ConfirmButton, Dialog } from "../components/dialog.tsx";
 import { Diff } from "../components/diff.tsx";
 import { ErrorNotice } from "../components/page.tsx";
+import { RestoreValues } from "../components/restore-values.tsx";
 import { navigate } from "../navigation/location.ts";
 import { useConsoleCall } from "../state/use-console-call.ts";
 import { lastSuccessfulRelease } from "./release-state.ts";
@@ -62,10 +63,15 @@ interface DialogProps {
 
 function RollbackDialog({ stack, to, onClose }: DialogProps) {
   const path = "/console/release/rollback";
+  const [restoreValues, setRestoreValues] = useState(false);
   // Without `diff`, the endpoint only previews the rollback. Sending the previewed diff back performs it.
-  const { value: preview, error } = useConsoleCall<RollbackJson>(path, { stack, to });
+  const { value: preview, error } = useConsoleCall<RollbackJson>(path, {
+    stack,
+    to,
+    restoreValues,
+  });
   const action = async (fields: FormData) => {
-    const body = { stack, to, diff: preview?.diff, accept: acceptedIn(fields) };
+    const body = { stack, to, restoreValues, diff: preview?.diff, accept: acceptedIn(fields) };
     const { number } = await callConsole<RollbackJson>(path, body);
     navigate("releases", stack, String(number));
   };
@@ -85,6 +91,7 @@ function RollbackDialog({ stack, to, onClose }: DialogProps) {
           {warning}
         </p>
       ))}
+      <RestoreValues checked={restoreValues} onChange={setRestoreValues} />
       <Answers findings={preview?.questions} />
       {migrationNote}
     </Dialog>

@@ -8,6 +8,7 @@ import { acceptedIn } from "../components/answers.tsx";
 import { Dialog } from "../components/dialog.tsx";
 import { LoadedDiff } from "../components/diff.tsx";
 import { Card, ErrorNotice } from "../components/page.tsx";
+import { RestoreValues } from "../components/restore-values.tsx";
 import { taskHealth } from "../state/health.ts";
 import { useAction } from "../state/use-action.ts";
 import { usePolled } from "../state/use-polled.ts";
@@ -71,6 +72,7 @@ export function RollBack({
   onWarnings,
 }: Props & { readonly to?: number; readonly onWarnings: (texts: string[]) => void }) {
   const [specAtOpen, setSpecAtOpen] = useState<string>();
+  const [restoreValues, setRestoreValues] = useState(false);
   // A second rollback undoes the first, and the cluster may have rolled back by itself while the dialog was open.
   const requireUnchanged = (spec: ServiceSpecJson): ServiceSpecJson => {
     if (JSON.stringify(spec) === specAtOpen) return spec;
@@ -79,6 +81,7 @@ export function RollBack({
   const action = (fields: FormData) =>
     changeService(service.ID, requireUnchanged, {
       rollback: to ?? "previous",
+      restoreValues,
       headers: { [acceptHeader]: acceptedIn(fields) },
     }).then(onWarnings);
   return (
@@ -92,10 +95,14 @@ export function RollBack({
         <Dialog
           title={`Roll back ${service.Spec.Name}${to === undefined ? "" : ` to revision ${to}`}`}
           submit={{ label: "Roll back", action }}
-          onClose={() => setSpecAtOpen(undefined)}
+          onClose={() => {
+            setSpecAtOpen(undefined);
+            setRestoreValues(false);
+          }}
         >
           <p>A rollback makes these changes:</p>
           <LoadedDiff path="/console/rollback-diff" query={{ id: service.ID, to }} />
+          <RestoreValues checked={restoreValues} onChange={setRestoreValues} />
         </Dialog>
       )}
     </>

@@ -6,23 +6,16 @@ import { Status } from "../components/status.tsx";
 import { type Columns, Table } from "../components/table.tsx";
 import { none } from "../components/values.tsx";
 import { href } from "../navigation/location.ts";
-import { retentionSeconds } from "../navigation/range.ts";
 import { Restart } from "../service/replace-tasks.tsx";
 import { serviceHealth } from "../state/health.ts";
 import { useCluster } from "../state/live.ts";
 import { useLoaded } from "../state/use-polled.ts";
 import { clockText } from "../time/clock.ts";
-import { nextRunMs } from "./stack-state.ts";
 
 const resultsMax = 7;
 
-const readResults = (service: string) =>
-  api.swarm.journal({
-    service,
-    kind: "job",
-    since: Date.now() / 1000 - retentionSeconds,
-    limit: resultsMax,
-  });
+const readRuns = (service: string) => api.jobRuns.list({ service });
+const timeText = (time: string) => clockText(Date.parse(time) / 1000);
 
 /** A card with a stack's jobs. Renders nothing if there are none. */
 export function Jobs({ jobs }: { readonly jobs: readonly ServiceJson[] }) {
@@ -40,10 +33,8 @@ export function Jobs({ jobs }: { readonly jobs: readonly ServiceJson[] }) {
         </>
       );
     },
-    "Next run": (job) => {
-      const nextMs = nextRunMs(job, Date.now());
-      return nextMs === undefined ? none : clockText(nextMs / 1000);
-    },
+    "Next run": ({ JobStatus }) =>
+      JobStatus?.NextExecution ? timeText(JobStatus.NextExecution) : none,
     "Last results": (job) => <Results job={job} state={serviceHealth(job, tasks).text} />,
     Actions: (job) => <Restart service={job} />,
   };
@@ -57,9 +48,9 @@ export function Jobs({ jobs }: { readonly jobs: readonly ServiceJson[] }) {
 function Results({ job, state }: { readonly job: ServiceJson; readonly state: string }) {
   const started = job.JobStatus?.LastExecution;
   const revision = `${started} ${state}`; // A change reloads the results.
-  const { value } = useLoaded(readResults, [job.Spec.Name], revision, 30_000);
-  const runs = value?.Entries ?? [];
-  const last = runs.at(-1);
+  const { value = [] } = useLoaded(readRuns, [job.ID], revision, 5_000);
+  const runs = value.filter(({ Kind, EndedAt }) => Kind === "job" && EndedAt).slice(0, resultsMax);
+  const [last] = runs;
   if (last === undefined) {
     const seconds = Date.parse(started ?? "") / 1000;
     return <span class="muted">{seconds > 0 ? `started ${clockText(seconds)}` : "none yet"}</span>;
@@ -67,14 +58,15 @@ function Results({ job, state }: { readonly job: ServiceJson; readonly state: st
   return (
     <details class="results">
       <summary>
-        {runs.map(({ Time, IsFault }) => (
-          <span key={Time} class={IsFault ? "mark bad" : "mark good"} />
+        {runs.toReversed().map(({ Name, State }) => (
+          <span key={Name} class={State === "succeeded" ? "mark good" : "mark bad"} />
         ))}{" "}
-        {last.IsFault ? "failed" : "succeeded"} {clockText(last.Time)}
+        {last.State} {timeText(last.EndedAt ?? "")}
       </summary>
-      {runs.toReversed().map(({ Time, Text, IsFault }) => (
-        <p key={Time} class={IsFault ? "note bad" : "note"}>
-          {clockText(Time)} {Text}
+      {runs.map(({ Name, State, EndedAt = "", StopReason, Error: error }) => (
+        <p key={Name} class={State === "succeeded" ? "note" : "note bad"}>
+          {timeText(EndedAt)} {Name} {State}
+          {(StopReason ?? error) && `: ${StopReason ?? error}`}
         </p>
       ))}
     </details>

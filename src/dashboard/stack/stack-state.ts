@@ -1,5 +1,3 @@
-import { Cron } from "croner";
-import { scheduleIn } from "../../api/syntax/service-labels.ts";
 import type { ProblemJson } from "../../api/wire/problem.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
@@ -28,16 +26,4 @@ export function concernsStack(
     Stack === stack ||
     object === "swarm" ||
     tasks.some(({ ServiceID, NodeID }) => NodeID === ObjectID && serviceIds.has(ServiceID));
-}
-
-/** The next run time of a scheduled job, using the same cron library as the leader. Undefined if the job is stopped. */
-export function nextRunMs({ Spec, Stopped }: ServiceJson, nowMs: number): number | undefined {
-  const { cron, timezone } = scheduleIn(Spec.Labels);
-  if (cron === undefined || Stopped) return undefined;
-  try {
-    return new Cron(cron, { timezone }).nextRun(new Date(nowMs))?.getTime();
-  } catch {
-    // The browser may not know the zone, and dockerd does not check the label.
-    return undefined;
-  }
 }

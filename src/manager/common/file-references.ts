@@ -62,3 +62,11 @@ export function withPlaceholderFileIds(spec: ServiceSpec): ServiceSpec {
     spec,
   );
 }
+
+/** A secret or config for anybody but a manager. The digests of its sources would let a short password be guessed. */
+export function withoutSources<T extends FileObject>({
+  sources: _,
+  ...file
+}: T): Omit<T, "sources"> {
+  return file;
+}

@@ -59,7 +59,7 @@ export function judgeFindings(
   const refused = open.filter(({ kind }) => request.guard === "GUARD_REJECT" || isHarmful(kind));
   if (refused.length === 0) return reported;
   const answered = reported.findings?.items.filter(({ isAnswered }) => isAnswered) ?? [];
-  throw new ClusterError("FAILED_PRECONDITION", refusalText(refused, answered), {
+  throw new ClusterError("FAILED_PRECONDITION", refusalText(refused, answered, request), {
     details: { findings: JSON.stringify(refused) },
   });
 }
@@ -94,12 +94,18 @@ function summarize(findings: readonly GuardFinding[]): GuardFinding[] {
 }
 
 // Docker's clients print only this text. `skep` and the console word their own from the findings.
-function refusalText(findings: readonly GuardFinding[], answered: readonly GuardFinding[]): string {
+function refusalText(
+  findings: readonly GuardFinding[],
+  answered: readonly GuardFinding[],
+  { rollback }: GuardedRequest,
+): string {
   const names = [...new Set(findings.map(({ name }) => name))].join(",");
   // The new label replaces the one that was sent, so it repeats the answers that still count.
   const label = [...new Set([...answered, ...findings].map(({ answer }) => answer))].join(",");
   return [
     ...findings.map(({ text, advice }) => (advice === "" ? text : `${text}; ${advice}`)),
-    `the change is refused; if you mean it, repeat it and add the service label "skep.accept=${label}", or give skep the flag "--accept ${names}"`,
+    rollback
+      ? `the rollback is refused; if you mean it, repeat it with skep, and add the flag "--accept ${names}"`
+      : `the change is refused; if you mean it, repeat it and add the service label "skep.accept=${label}", or give skep the flag "--accept ${names}"`,
   ].join("\n");
 }

@@ -2,6 +2,7 @@ import { failedPrecondition } from "../../base/errors.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { UpdateStatus } from "../../gen/skep/UpdateStatus.ts";
 import { updateReasonOf, updateState, userRequestReason } from "../../model/reasons.ts";
+import { currentRevisionOf } from "../../model/specs/revisions.ts";
 import { specHistoryOf } from "../../model/specs/spec-history.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { resolve } from "../common/resolve.ts";
@@ -31,7 +32,7 @@ export function nextUpdateStatus(service: Service, paused: boolean, nowMs: numbe
     const kind = paused ? undefined : updateReasonOf(service)?.kind;
     if (kind === "rollback-failed")
       throw failedPrecondition(
-        `the rollback of service ${name} was abandoned; to try it again, run \`skep service rollback ${name}\``,
+        `the rollback of service ${name} was abandoned; to try it again, run \`skep service rollback ${name} --if-revision ${currentRevisionOf(service).number}\``,
       );
     // The pause has healed, which a script that resumes it cannot foresee.
     if (service.updateStatus && hasHealed(service)) return service.updateStatus;

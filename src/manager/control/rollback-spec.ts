@@ -4,34 +4,47 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { UpdateServiceRequest } from "../../gen/skep/UpdateServiceRequest.ts";
 import { nameOf } from "../../model/object-name.ts";
+import { stackOfSpec } from "../../model/releases.ts";
 import { withDatabaseImageOf } from "../../model/specs/database-image.ts";
 import {
+  currentRevisionOf,
   revisionHistoryOf,
   specAfterRollback,
   specOfRevision,
 } from "../../model/specs/revisions.ts";
 import { sameRevision } from "../../model/specs/same-specs.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import { keptRevision } from "../kept-values/kept-revision.ts";
+import { returningNames, withoutRemoved } from "../kept-values/kept-spec.ts";
+import { keptNotes, restoreFinding, valuesText } from "../kept-values/notes.ts";
 import type { AdjustedSpec } from "./admission.ts";
+import { judgeFindings } from "./guarded-update.ts";
 
-type Request = Pick<UpdateServiceRequest, "rollbackTo" | "authorizedTarget">;
+type Request = Pick<
+  UpdateServiceRequest,
+  "rollbackTo" | "authorizedTarget" | "restoresValues" | "answers"
+>;
 
 /**
  * The spec that `service rollback` restores, with the number of its revision and warnings. Throws FAILED_PRECONDITION if
- * there is none.
+ * there is none, or if it would restore earlier values without an answer.
  */
 export function rollbackSpecOf(
+  view: StoreView,
   service: Service,
-  { rollbackTo = 0, authorizedTarget }: Request = {},
+  request: Request = {},
   adjust = (spec: ServiceSpec): AdjustedSpec => ({ spec, warnings: [] }),
 ): AdjustedSpec & { readonly restores: number } {
   const [name, current] = [nameOf(service), must(service.spec, "the service's spec")];
+  const { rollbackTo = 0, authorizedTarget } = request;
   const restores = rollbackTo || revisionHistoryOf(service).target;
   if (authorizedTarget !== undefined && authorizedTarget !== restores)
     throw new ClusterError("OUT_OF_DATE", "update out of sequence");
-  const { spec, warnings } = adjust(
-    rollbackTo > 0 ? specOfRevision(service, rollbackTo) : defaultTargetOf(service),
-  );
-  if (sameRevision(spec, current) && spec.replicated?.replicas === current.replicated?.replicas)
+  const earlier = rollbackTo > 0 ? specOfRevision(service, rollbackTo) : defaultTargetOf(service);
+  const chosen = chooseValues(view, service, earlier, restores, request);
+  const { spec, warnings: adjustments } = adjust(chosen.spec);
+  const warnings = [...chosen.warnings, ...adjustments];
+  if (isSame(spec, current))
     return {
       spec: current,
       restores,
@@ -43,7 +56,56 @@ export function rollbackSpecOf(
   // `withDatabaseImageOf` returns a new spec only if going back would downgrade a database's image.
   const isDowngrade = withDatabaseImageOf(spec, current) !== spec;
   const warning = `service ${name} is a database, and the restored image may not read what the present one has written`;
-  return { spec, restores, warnings: isDowngrade ? [...warnings, warning] : warnings };
+  const failures = rollbackTo > 0 ? failureWarnings(service, rollbackTo) : [];
+  return {
+    spec,
+    restores,
+    warnings: [...warnings, ...failures, ...(isDowngrade ? [warning] : [])],
+  };
+}
+
+function failureWarnings(service: Service, number: number): string[] {
+  const revision = revisionHistoryOf(service).revisions.find((one) => one.number === number);
+  if (revision?.outcome !== "REVISION_FAILED") return [];
+  const title = `revision ${number} of service ${nameOf(service)}`;
+  return [
+    revision.release > 0
+      ? `${title}, from release ${revision.release}, has failed`
+      : `${title} has failed`,
+  ];
+}
+
+function chooseValues(
+  view: StoreView,
+  service: Service,
+  earlier: ServiceSpec,
+  number: number,
+  { restoresValues, answers = null }: Request,
+): AdjustedSpec {
+  if (restoresValues) return { spec: earlier, warnings: [] };
+  const [name, current] = [nameOf(service), must(service.spec, "the service's spec")];
+  const { spec, values, ...kept } = keptRevision(view, service, earlier, number);
+  const returning = { secrets: [], variables: returningNames(spec, current, values) };
+  const command = `skep service rollback ${name} --to ${number}`;
+  const names = valuesText({ ...kept, variables: [...kept.variables, ...returning.variables] });
+  const { cause, number: undone } = currentRevisionOf(service);
+  const isOnlyValues = isSame(withoutRemoved(spec, values), withoutRemoved(current, values));
+  // Repeating a rollback that has kept the values never asks to restore them.
+  if (names === "" || !isOnlyValues || cause !== "CAUSE_UPDATE")
+    return { spec, warnings: keptNotes(kept, returning, command) };
+  const finding = restoreFinding(name, {
+    stack: stackOfSpec(current),
+    service: name,
+    text: `revision ${undone} of service ${name} changed only values, so the rollback restores the earlier ${names}`,
+    advice: `to keep them and undo an update, choose a revision for --to from "skep service history ${name}"`,
+  });
+  // Turning the guard off is no answer, because the previous release's client does that in every script.
+  judgeFindings([finding], { answers, rollback: true });
+  return { spec: earlier, warnings: [] };
+}
+
+function isSame(a: ServiceSpec, b: ServiceSpec): boolean {
+  return sameRevision(a, b) && a.replicated?.replicas === b.replicated?.replicas;
 }
 
 function defaultTargetOf(service: Service): ServiceSpec {

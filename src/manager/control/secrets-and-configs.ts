@@ -17,6 +17,7 @@ import {
   type FileTable,
   usesFile,
   versionsOf,
+  withoutSources,
 } from "../common/file-references.ts";
 import { checkVersion, nameConflict, required, resolve } from "../common/resolve.ts";
 import { type DependentService, servicesThatNeed } from "../orchestrator/needed-objects.ts";
@@ -153,7 +154,7 @@ function fileOperations<T extends FileTable>(
 
 function withoutData<S extends Secret | null>(secret: S): S {
   if (secret === null || secret.spec === null) return secret;
-  return { ...secret, spec: { ...secret.spec, data: Buffer.alloc(0) } };
+  return { ...withoutSources(secret), spec: { ...secret.spec, data: Buffer.alloc(0) } } as S;
 }
 
 function usersOf(view: StoreView, table: FileTable, ids: readonly string[]): DependentService[] {

@@ -81,7 +81,7 @@ export function serviceMethods(deps: ControlDeps) {
           restores,
         } = requested
           ? { spec: withDatabaseClassification(requested, service.spec), warnings: [], restores: 0 }
-          : rollbackSpecOf(service, request, (restored) =>
+          : rollbackSpecOf(tx, service, request, (restored) =>
               adjustRollback(tx, restored, request, admissions),
             );
         const before = { stored: service, isRollback: request.rollback };

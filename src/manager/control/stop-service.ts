@@ -26,7 +26,7 @@ export function stopServiceMethods(deps: ControlDeps) {
 function admitStopOrStart(tx: Transaction, { spec }: Service): void {
   const [newest] = releasesOf(tx, stackOfSpec(spec));
   if (newest !== undefined && isReleaseInProgress(newest)) {
-    const message = `release ${newest.number} of stack ${newest.stack} is being deployed; try again when it has ended, or undo it with \`skep rollback ${newest.stack}\``;
+    const message = `release ${newest.number} of stack ${newest.stack} is being deployed; try again when it has ended, or undo it with \`skep stack rollback ${newest.stack} --cancel ${newest.number}\``;
     throw failedPrecondition(message);
   }
 }

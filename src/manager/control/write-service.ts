@@ -1,5 +1,5 @@
+import { must } from "../../base/assert.ts";
 import { ClusterError, errorMessage, failedPrecondition } from "../../base/errors.ts";
-import type { JobStatus } from "../../gen/skep/JobStatus.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { UpdateServiceRequest } from "../../gen/skep/UpdateServiceRequest.ts";
@@ -7,9 +7,11 @@ import { canaryWarnings } from "../../model/canary.ts";
 import { scheduleOf } from "../../model/job-schedule.ts";
 import { specName } from "../../model/object-name.ts";
 import { accessLogWarnings } from "../../model/routes/service-routes.ts";
-import { isJob, serviceModeOf } from "../../model/service-mode.ts";
+import { ranToEnd } from "../../model/runs/last-run.ts";
+import { serviceModeOf } from "../../model/service-mode.ts";
+import { pauseAdvice } from "../../model/specs/pause-advice.ts";
+import { currentRevisionOf } from "../../model/specs/revisions.ts";
 import { differsOnlyInReplicas } from "../../model/specs/same-specs.ts";
-import { toTimestamp } from "../../model/time.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { type FileReference, filesOf, fileTables } from "../common/file-references.ts";
 import { firstHistory } from "../orchestrator/revisions/next-history.ts";
@@ -19,6 +21,10 @@ import {
   withUpdatedSpec,
 } from "../orchestrator/revisions/replace-spec.ts";
 import { rolloutStateOf } from "../orchestrator/rollout-state.ts";
+import type { RunEffect, WriteCause } from "../orchestrator/runs/plan-run.ts";
+import { withFirstRunEffect, withRunEffect } from "../orchestrator/runs/run-effect.ts";
+import { decideRun, type RunQuestion } from "../orchestrator/runs/run-facts.ts";
+import { rollsBackAsServer } from "../orchestrator/runs/workers.ts";
 import type {
   AdjustedSpec,
   Admission,
@@ -43,11 +49,11 @@ export function writeNewService(
   requested: ServiceSpec,
   context: WriteContext,
   origin: Pick<Service, "isReleased"> = {},
+  question: RunQuestion = { cause: "start" },
 ): string[] {
   const { spec, warnings } = applyAdjustments(tx, resolveReferences(tx, requested), context);
   checkName(tx, spec);
   checkSpec(tx, id, spec, {}, context);
-  const jobStatus = nextJobStatus(spec, undefined, context.nowMs);
   const { warnings: admissionWarnings, ...records } = recordAdmissions(
     tx,
     { id, spec, ...origin },
@@ -55,8 +61,10 @@ export function writeNewService(
     context,
   );
   // The store replaces a null `specVersion` with the version of this write.
-  const fields = { id, spec, specVersion: null, jobStatus, revisionHistory: firstHistory(context) };
-  tx.create("service", { ...fields, ...origin, ...records });
+  const fields = { id, spec, specVersion: null, revisionHistory: firstHistory(context) };
+  const effect = decideRun(tx, undefined, spec, question);
+  const service = withFirstRunEffect(fields, effect, { ...context, cause: question.cause });
+  tx.create("service", { ...service, ...origin, ...records });
   return [...warnings, ...admissionWarnings, ...specWarnings(tx, spec)];
 }
 
@@ -65,6 +73,8 @@ export interface SpecChange extends Pick<UpdateServiceRequest, "registryAuthFrom
   /** Whether a change of only the replica count also restarts an unfinished update. */
   readonly restartsUpdate?: boolean;
   readonly series?: WriteSeries | undefined;
+  /** "update" by default. */
+  readonly cause?: WriteCause;
 }
 
 export function writeUpdate(
@@ -73,7 +83,10 @@ export function writeUpdate(
   change: SpecChange,
   context: WriteContext,
 ): string[] {
-  const { updated, warnings } = applyUpdate(tx, stored, change, context);
+  const { updated: written, warnings } = applyUpdate(tx, stored, change, context);
+  const { cause = "update" } = change;
+  const effect = decideRun(tx, stored, must(written.spec, "the spec"), { cause });
+  const updated = withRunEffect(stored, written, effect, { ...context, cause });
   const before = { stored, isRollback: false, series: change.series };
   return [...warnings, ...storeUpdatedService(tx, updated, before, context)];
 }
@@ -90,12 +103,19 @@ export function writeRollback(
   checkReferences(tx, stored.spec?.annotations?.name ?? stored.id, spec);
   checkSpec(tx, stored.id, spec, before, context);
   const restored = withRestoredSpec(stored, spec, rolloutStateOf(tx, stored, nowMs), context);
-  return storeUpdatedService(
-    tx,
-    { ...restored, jobStatus: nextJobStatus(spec, stored, nowMs) },
-    before,
-    context,
-  );
+  const target = context.restores ?? currentRevisionOf(restored).restores;
+  const isScript = ranToEnd(stored, target, spec) && !rollsBackAsServer(tx, stored, spec);
+  const question = { cause: "rollback", endsByItself: isScript || undefined } as const;
+  const effect = decideRun(tx, stored, spec, question);
+  const updated = withRunEffect(stored, restored, effect, { ...context, ...question });
+  const notes = effect === "update" || scheduleOf({ spec }) ? [] : [notRunWarning(spec, effect)];
+  return [...notes, ...storeUpdatedService(tx, updated, before, context)];
+}
+
+function notRunWarning(spec: ServiceSpec, effect: RunEffect): string {
+  const name = specName(spec);
+  const stop = effect === "stop" ? ", and stops its last run if that has not ended" : "";
+  return `a rollback does not run service ${name}${stop}; to run the restored version, use \`skep job run ${name}\``;
 }
 
 function storeUpdatedService(
@@ -186,7 +206,6 @@ function applyUpdate(
   checkSpec(tx, service.id, resolved, { stored: service }, context);
   const specWithAuth = withRegistryAuth(service, resolved, registryAuthFrom);
   const { spec, warnings } = applyAdjustments(tx, specWithAuth, context, service);
-  const jobStatus = nextJobStatus(resolved, service, context.nowMs);
   const current = rolloutStateOf(tx, service, context.nowMs);
   // Scaling during a rollout does not start a new update.
   if (current.isRollingOut && !restartsUpdate && differsOnlyInReplicas(service.spec, spec))
@@ -194,16 +213,12 @@ function applyUpdate(
       updated: withScaledSpec(service, spec, current, context),
       warnings: [...warnings, ...pauseWarnings(service)],
     };
-  const updated = { ...withUpdatedSpec(service, spec, current, context), jobStatus };
-  return { updated, warnings };
+  return { updated: withUpdatedSpec(service, spec, current, context), warnings };
 }
 
-function pauseWarnings({ spec, updateStatus }: Service): string[] {
-  if (updateStatus?.state !== "UPDATE_PAUSED") return [];
-  const name = spec?.annotations?.name;
-  return [
-    `the update of service ${name} stays paused; \`skep service resume ${name}\` continues it, and \`skep service rollback ${name}\` undoes it`,
-  ];
+function pauseWarnings(service: Service): string[] {
+  if (service.updateStatus?.state !== "UPDATE_PAUSED") return [];
+  return [`the update of service ${specName(service.spec)} stays paused; ${pauseAdvice(service)}`];
 }
 
 // Objects that only an earlier revision uses may have been removed, because only current specs protect them.
@@ -235,33 +250,6 @@ function withRegistryAuth(service: Service, spec: ServiceSpec, from: string): Se
   const registryAuth = source?.task?.container?.registryAuth ?? "";
   if (registryAuth === "") return spec;
   return { ...spec, task: { ...spec.task, container: { ...container, registryAuth } } };
-}
-
-/**
- * Every change of a job starts a new run. A scheduled job runs at its next time, or immediately with a forced update.
- */
-function nextJobStatus(
-  spec: ServiceSpec,
-  service: Service | undefined,
-  nowMs: number,
-): JobStatus | null {
-  if (!isJob({ spec })) return null;
-  const before = service?.jobStatus;
-  const now = toTimestamp(nowMs);
-  const started = { lastExecution: now, lastScheduled: now, startedAs: null };
-  const isForcedRun =
-    service !== undefined &&
-    (service.spec?.task?.forceUpdate ?? 0) !== (spec.task?.forceUpdate ?? 0);
-  const waitsForSchedule = scheduleOf({ spec }) !== undefined && !isForcedRun;
-  if (waitsForSchedule) {
-    if (!before) return { ...started, jobIteration: { index: 0 }, lastExecution: null };
-    // `startedAs` preserves the settings with which the current run started. A global job has none.
-    const globalJobSettings = { maxConcurrent: 0, totalCompletions: 0 };
-    const startedAs = before.startedAs ?? service?.spec?.replicatedJob ?? globalJobSettings;
-    return { ...before, lastScheduled: now, startedAs };
-  }
-  const index = before ? (before.jobIteration?.index ?? 0) + 1 : 0;
-  return { ...started, jobIteration: { index } };
 }
 
 /** Warns about canary and access log settings that have no effect in this spec. */

@@ -2,6 +2,7 @@ import type { Assignment } from "../../gen/skep/Assignment.ts";
 import type { AssignmentChange } from "../../gen/skep/AssignmentChange.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { withoutSources } from "../common/file-references.ts";
 import type { AssignmentIndex, AssignmentPart, Scope } from "./assignment-index.ts";
 import {
   type ItemKey,
@@ -148,11 +149,15 @@ export class NodeAssignments {
       }
       case "secret": {
         const secret = this.#interests.secrets.has(id) ? view.get("secret", id) : undefined;
-        return secret === undefined ? undefined : { secret, item: "secret" };
+        return secret === undefined
+          ? undefined
+          : { secret: withoutSources(secret), item: "secret" };
       }
       case "config": {
         const config = this.#interests.configs.has(id) ? view.get("config", id) : undefined;
-        return config === undefined ? undefined : { config, item: "config" };
+        return config === undefined
+          ? undefined
+          : { config: withoutSources(config), item: "config" };
       }
       case "network":
         return this.#networkItem(id, view, index);

@@ -113,18 +113,20 @@ function* describeEvents(events: Iterable<StoreEvent>, nowMs: number): Generator
   }
 }
 
-/** Whether the change only records the outcome of a rollout, which Docker's clients cannot see. */
+/** Whether the change only records the outcome of a rollout or a run, which Docker's clients cannot see. */
 function onlyRecordsOutcome(event: StoreEvent): boolean {
   if (event.table !== "service" || !event.previous) return false;
   const { object, previous } = event;
-  const visibleFields = ({ spec, specVersion, updateStatus, stopped }: Service) => [
+  const visibleFields = ({ spec, specVersion, updateStatus, stopped, jobStatus }: Service) => [
+    jobStatus,
     spec,
     specVersion,
     updateStatus,
     stopped,
   ];
+  const records = ({ revisionHistory, runs }: Service) => [revisionHistory, runs];
   return (
-    !isDeepStrictEqual(object.revisionHistory, previous.revisionHistory) &&
+    !isDeepStrictEqual(records(object), records(previous)) &&
     isDeepStrictEqual(visibleFields(object), visibleFields(previous))
   );
 }

@@ -71,7 +71,7 @@ export type Action =
     }
   /**
    * "rollBack" starts a rollback to the previous spec, or abandons a failed rollback. "retryRollback" starts a paused
-   * rollback again, with the previous spec as its fallback.
+   * rollback again.
    */
   | {
       readonly kind: "rollBack" | "retryRollback";

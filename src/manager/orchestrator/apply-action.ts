@@ -1,6 +1,9 @@
 import { unreachable } from "../../base/assert.ts";
 import type { Service } from "../../gen/skep/Service.ts";
+import type { UpdateStatus } from "../../gen/skep/UpdateStatus.ts";
 import { withReason } from "../../model/reasons.ts";
+import { ranToEnd } from "../../model/runs/last-run.ts";
+import { currentRevisionOf, revisionHistoryOf } from "../../model/specs/revisions.ts";
 import { withSettingsOf } from "../../model/specs/same-specs.ts";
 import { specHistoryOf } from "../../model/specs/spec-history.ts";
 import { taskStateOrder } from "../../model/task-state.ts";
@@ -12,13 +15,21 @@ import {
 } from "../../model/unreachable.ts";
 import type { Decision } from "../../store/reconcile-loop.ts";
 import type { Transaction } from "../../store/store-view.ts";
+import { specAfterFailure } from "../kept-values/kept-revision.ts";
 import { type Action, earliestWake } from "./actions.ts";
 import { withOutcomes } from "./revisions/record-outcome.ts";
 import { withRetriedRollback, withRevertedSpec } from "./revisions/replace-spec.ts";
+import { planRun } from "./runs/plan-run.ts";
+import { withRunEffect } from "./runs/run-effect.ts";
+import { wasWorker } from "./runs/workers.ts";
 import { hasEnded, isUnassigned, shouldRun, specVersionOf } from "./task-queries.ts";
+import { isRollback } from "./update-status.ts";
 
 /** The part of a transaction that actions need. */
-export type ActionStore = Pick<Transaction, "get" | "create" | "update" | "remove">;
+export type ActionStore = Pick<
+  Transaction,
+  "get" | "all" | "byName" | "create" | "update" | "remove"
+>;
 
 /** A change of the store. */
 export type Change = (tx: ActionStore) => void;
@@ -102,7 +113,7 @@ export function applyAction(tx: ActionStore, action: Action, nowMs: number): voi
     case "retryRollback":
     case "rollBack": {
       const service = currentService(tx, action);
-      const changed = service && applyServiceAction(service, action, nowMs);
+      const changed = service && applyServiceAction(tx, service, action, nowMs);
       if (changed) tx.update("service", changed);
       return;
     }
@@ -206,6 +217,7 @@ function currentService(
 }
 
 function applyServiceAction(
+  tx: ActionStore,
   service: Service,
   action: Extract<Action, { status: unknown } | { kind: "setSpecHistory" }>,
   nowMs: number,
@@ -214,11 +226,35 @@ function applyServiceAction(
   const updateStatus = action.status;
   if (action.kind !== "setUpdateStatus")
     return action.kind === "rollBack"
-      ? withRevertedSpec(service, updateStatus, nowMs)
+      ? withAutomaticRollback(tx, service, updateStatus, nowMs)
       : withRetriedRollback(service, updateStatus);
   if (action.outcome === undefined) return { ...service, updateStatus };
   const recorded = { ...withOutcomes(service, { outcome: action.outcome }), updateStatus };
   if (updateStatus.completedAt === null) return recorded;
   const specHistory = { ...specHistoryOf(recorded), followsFailure: false, fallback: null };
   return { ...recorded, specHistory };
+}
+
+function withAutomaticRollback(
+  tx: ActionStore,
+  service: Service,
+  status: UpdateStatus,
+  nowMs: number,
+) {
+  const written = withRevertedSpec(service, status, nowMs, (spec) =>
+    specAfterFailure(tx, service, spec),
+  );
+  if (written === undefined) return undefined;
+  const target = isRollback(service)
+    ? currentRevisionOf(written).restores
+    : revisionHistoryOf(service).target;
+  const isScript = ranToEnd(service, target, written.spec) && !wasWorker(tx, service, written.spec);
+  const effect = planRun({
+    cause: "rollback",
+    kind: isScript ? "once" : "service",
+    change: "container",
+    state: "failing",
+    version: "same",
+  });
+  return withRunEffect(service, written, effect, { nowMs, cause: "rollback" });
 }

@@ -1,13 +1,16 @@
+import { must } from "../../base/assert.ts";
 import { defined } from "../../base/defined.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { nextRunMs, scheduledUntilMs, scheduleOf } from "../../model/job-schedule.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
-import { durationMs, toTimestamp } from "../../model/time.ts";
+import { durationMs, timestampMs, toTimestamp } from "../../model/time.ts";
 import type { Reconciler } from "../../store/reconcile-loop.ts";
+import type { StoreView } from "../../store/store-view.ts";
 import { failedRunOf } from "./modes/job-failure.ts";
 import { runningSinceMs } from "./modes/job-runs.ts";
-import { jobIterationOf } from "./new-task.ts";
+import { withRunEffect } from "./runs/run-effect.ts";
+import { decideRun } from "./runs/run-facts.ts";
 import { observedAtMs } from "./task-queries.ts";
 
 /** What to do with a scheduled job now. */
@@ -62,28 +65,36 @@ export const jobScheduleReconciler: Reconciler = {
     if (step.kind === "wait") {
       return { changes: [], ...defined({ wakeAtMs: step.untilMs }) };
     }
-    const now = toTimestamp(nowMs);
-    const statusOfNewRun = () => ({
-      jobIteration: { index: jobIterationOf(service) + 1 },
-      lastExecution: now,
-      lastScheduled: now,
-      startedAs: null,
-      ...defined({ failedRun: failedRunOf(service, view) }),
-    });
-    const emptyStatus = { jobIteration: null, lastExecution: null, startedAs: null };
-    const statusAfterSkip = { ...emptyStatus, ...service.jobStatus, lastScheduled: now };
-    const jobStatus = step.kind === "run" ? statusOfNewRun() : statusAfterSkip;
-    return { changes: [(tx) => tx.update("service", { ...service, jobStatus })] };
+    const next =
+      step.kind === "run" ? withScheduledRun(view, service, nowMs) : withSkippedRun(service, nowMs);
+    return { changes: [(tx) => tx.update("service", next)] };
   },
 };
 
+function withScheduledRun(view: StoreView, job: Service, nowMs: number): Service {
+  const write = { nowMs, cause: "request", isScheduled: true } as const;
+  const effect = decideRun(view, job, must(job.spec, "the job's spec"), write);
+  const next = withRunEffect(job, job, effect, write);
+  const failure = defined({ failedRun: failedRunOf(job, view) });
+  return { ...next, jobStatus: next.jobStatus && { ...next.jobStatus, ...failure } };
+}
+
+function withSkippedRun(job: Service, nowMs: number): Service {
+  const emptyStatus = { jobIteration: null, lastExecution: null, startedAs: null };
+  return {
+    ...job,
+    jobStatus: { ...emptyStatus, ...job.jobStatus, lastScheduled: toTimestamp(nowMs) },
+  };
+}
+
 /**
- * The latest time at which timed-out tasks may still be running. A bound is needed, since a dead node never reports.
+ * The latest time at which timed-out or cancelled tasks may still be running. A bound is needed, since a dead node never reports.
  */
 function stoppingUntilMs(service: Service, tasks: readonly Task[]): number {
-  if (!service.jobStatus?.exceededLimitMs) return 0;
+  if (!service.jobStatus?.exceededLimitMs && !service.lastRun?.cancellation) return 0;
   return tasks.filter(mayStillRun).reduce((ms, task) => {
     const graceMs = durationMs(task.spec?.container?.stopGracePeriod, 0);
-    return Math.max(ms, observedAtMs(task) + graceMs + stopMs);
+    const stoppedAtMs = Math.max(observedAtMs(task), timestampMs(task.meta?.updatedAt));
+    return Math.max(ms, stoppedAtMs + graceMs + stopMs);
   }, 0);
 }

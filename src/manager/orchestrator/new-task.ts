@@ -74,7 +74,7 @@ export function createTask(
   };
 }
 
-/** The current iteration of a job. Each update of the service starts a new one. */
+/** The current iteration of a job. Each run is a new one. */
 export function jobIterationOf(owner: { readonly jobStatus: Service["jobStatus"] }): number {
   return owner.jobStatus?.jobIteration?.index ?? 0;
 }

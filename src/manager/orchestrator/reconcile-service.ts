@@ -1,13 +1,20 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { awaitsFirstRun } from "../../model/job-schedule.ts";
+import {
+  cancellationOf,
+  isRolledBackGlobalJob,
+  isTaskOfRestoredSpec,
+  withoutLastRun,
+  withSpecOfRun,
+} from "../../model/runs/last-run.ts";
 import { serviceModeOf } from "../../model/service-mode.ts";
 import type { Action } from "./actions.ts";
 import { reconcileGlobal } from "./modes/global.ts";
 import { reconcileGlobalJob } from "./modes/global-job.ts";
-import { failTimedOutRun } from "./modes/job-runs.ts";
+import { failTimedOutRun, stopCancelledRun } from "./modes/job-runs.ts";
 import { reconcileReplicated } from "./modes/replicated.ts";
-import { reconcileReplicatedJob } from "./modes/replicated-job.ts";
+import { reconcileReplicatedJob, splitByIteration } from "./modes/replicated-job.ts";
 import type { DecisionContext } from "./new-task.ts";
 import type { NodeList } from "./node-list.ts";
 import { removeServiceStep, removeTasks } from "./removal.ts";
@@ -28,8 +35,30 @@ export function reconcileService(
   if (service.pendingDelete) return removeServiceStep(service, tasks, nodes);
   const all = [...tasks];
   return planWithUnreachableTasks(service, all, { nodes, nowMs: context.nowMs }, () =>
-    planTasks(service, all, nodes, context),
+    isRolledBackGlobalJob(service)
+      ? planByNode(service, all, nodes, context)
+      : planTasks(withSpecOfRun(service), all, nodes, context),
   );
+}
+
+// A global job's run stays on the nodes that it has reached. The others get the version that was restored.
+function planByNode(
+  job: Service,
+  tasks: readonly Task[],
+  nodes: NodeList,
+  context: DecisionContext,
+): Action[] {
+  const restored = tasks.filter((task) => isTaskOfRestoredSpec(job, task));
+  const ofRun = tasks.filter((task) => !isTaskOfRestoredSpec(job, task));
+  const reached = new Set(splitByIteration(job, ofRun).current.map(({ nodeId }) => nodeId));
+  const only = (isReached: boolean): NodeList => ({
+    ...nodes,
+    all: () => [...nodes.all()].filter(({ id }) => reached.has(id) === isReached),
+  });
+  return [
+    ...planTasks(withSpecOfRun(job), ofRun, only(true), context),
+    ...planTasks(withoutLastRun(job), restored, only(false), context),
+  ];
 }
 
 function planTasks(
@@ -44,6 +73,7 @@ function planTasks(
       task.desiredState === "COMPLETE" && task.status?.state === "COMPLETE";
     return tasks.filter((task) => shouldRun(task) && !isDone(task)).map(stopTask);
   }
+  if (cancellationOf(service) !== "") return stopCancelledRun(service, tasks);
   const exceededMs = service.jobStatus?.exceededLimitMs;
   if (exceededMs) return failTimedOutRun(service, tasks, exceededMs);
   if (awaitsFirstRun(service)) return [];

@@ -5,12 +5,12 @@ import type { Action } from "./actions.ts";
 import { keepsLastTask } from "./handover/drain-handover.ts";
 import { replicatedRules } from "./modes/replicated.ts";
 import type { DecisionContext } from "./new-task.ts";
-import { isRollbackPending } from "./revisions/return-to-previous.ts";
+import { recoveryStateOf } from "./revisions/recovery.ts";
 import { isOccupied, numberedSlot, slotsOf } from "./slots.ts";
 import { superviseSlot } from "./supervise-slot.ts";
 import type { NodeLookup } from "./task-queries.ts";
 import { planWithUnreachableTasks } from "./unreachable/plan-unreachable.ts";
-import { isPausedByFailure, isUpdating } from "./update-status.ts";
+import { isUpdating } from "./update-status.ts";
 import { planUpdate } from "./updates/update.ts";
 
 /**
@@ -22,10 +22,10 @@ export function isDecidedBySlot(service: Service): boolean {
     serviceModeOf(service.spec) === "replicated" &&
     !service.pendingDelete &&
     !service.stopped &&
+    !service.lastRun &&
     !isUpdating(service) &&
     // After a failure, what a slot tries next depends on what works in the others.
-    !isPausedByFailure(service) &&
-    !isRollbackPending(service) &&
+    recoveryStateOf(service) === "none" &&
     !keepsLastTask(service)
   );
 }

@@ -1,8 +1,8 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { restartPolicyOf } from "../../model/defaults.ts";
-import { scheduleOf } from "../../model/job-schedule.ts";
 import { isRouted } from "../../model/routes/service-routes.ts";
+import { cancellationOf, withSpecOfRun } from "../../model/runs/last-run.ts";
 import { isGlobal, isGlobalJob, isJob } from "../../model/service-mode.ts";
 import { revisionHistoryOf } from "../../model/specs/revisions.ts";
 import { timestampMs } from "../../model/time.ts";
@@ -43,11 +43,12 @@ export interface Slot {
 
 /** Groups the tasks of a service by slot. */
 export function slotsOf(
-  service: Service,
+  stored: Service,
   tasks: Iterable<Task>,
   nodes: NodeLookup,
   keyOf: (task: Task) => SlotKey,
 ): Slot[] {
+  const service = withSpecOfRun(stored);
   const groups = new Map<string, { key: SlotKey; tasks: Task[] }>();
   for (const task of tasks) {
     if (task.desiredState === "REMOVE") continue;
@@ -134,20 +135,21 @@ function describeSlot(
     finished:
       clean.length + dirty.length === 0 &&
       newest !== undefined &&
-      !shouldRerunAfterUpdate(service, newest, isDirty) &&
-      !getsSuccessor(service, newest, tasks),
+      (cancellationOf(service) !== "" ||
+        !(
+          shouldRerunAfterUpdate(service, newest, isDirty) || getsSuccessor(service, newest, tasks)
+        )),
   };
 }
 
-// Whether a spec update reruns a slot whose newest task has ended. A job reruns unless it has a schedule. In other
+// Whether a spec update reruns a slot whose newest task has ended. A job has iterations instead. In other
 // services, only a one-shot task that has succeeded is spared, provided that its container is unchanged.
 function shouldRerunAfterUpdate(
   service: Service,
   newest: Task,
   isDirty: (task: Task) => boolean,
 ): boolean {
-  if (specVersionOf(newest) === specVersionOf(service)) return false;
-  if (isJob(service)) return scheduleOf(service) === undefined;
+  if (specVersionOf(newest) === specVersionOf(service) || isJob(service)) return false;
   const conditions = [newest.spec, service.spec?.task ?? null].map(
     (spec) => restartPolicyOf(spec).condition,
   );
@@ -170,8 +172,9 @@ function getsSuccessor(service: Service, newest: Task, tasks: readonly Task[]): 
   );
   // Restart attempts are counted afresh after the service is started again.
   if (!service.stopped && sinceStart.includes(newest)) return mayRestart(newest, sinceStart);
-  // The newest task dates from before the stop.
-  const hadFinished = isJob(service) ? endedByItself(newest) : observedState(newest) === "COMPLETE";
+  // The newest task dates from before the stop. A script that has failed is tried again, unless its spec was written since.
+  const staysFailed = isJob(service) || service.lastRun;
+  const hadFinished = staysFailed ? endedByItself(newest) : observedState(newest) === "COMPLETE";
   return !hadFinished || mayRestart(newest, tasks);
 }
 

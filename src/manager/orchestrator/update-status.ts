@@ -22,9 +22,9 @@ import { specVersionOf } from "./task-queries.ts";
 //   UPDATING -> UPDATE_COMPLETED                   all slots were updated, and nothing failed for a while
 //   UPDATING -> UPDATE_PAUSED | ROLLBACK_STARTED   too many tasks failed
 //   ROLLBACK_STARTED -> ROLLBACK_COMPLETED | ROLLBACK_PAUSED
-//   UPDATE_PAUSED -> UPDATE_COMPLETED, ROLLBACK_PAUSED -> ROLLBACK_COMPLETED   all slots have recovered with the spec
-//   ROLLBACK_PAUSED -> ROLLBACK_STARTED            the rollback is abandoned or retried
-//   ROLLBACK_COMPLETED -> ROLLBACK_PAUSED          the rollback was abandoned, and now no task works
+// `revisions/recovery.ts` has the changes that follow a failure.
+
+const failureKinds = ["task-failed", "bad-answers", "rollback-failed"];
 
 /** A new task that has failed, or has exited on its own within the monitor period. */
 export interface UpdateFailure {
@@ -56,13 +56,22 @@ export function isPausedByFailure(service: Service): boolean {
   return isPaused(service) && updateReasonOf(service)?.kind !== "on-request";
 }
 
+/**
+ * Whether the current revision has failed in a rollout, and nobody has acted since: a resume or a write of the spec clears
+ * the reason. Its tasks may only be waiting for a database, so their uptime does not complete it.
+ */
+export function awaitsPerson(service: Service): boolean {
+  const hasFailure = failureKinds.includes(updateReasonOf(service)?.kind ?? "");
+  return hasFailure && currentRevisionOf(service).outcome === "REVISION_FAILED";
+}
+
 /** Whether the update has failed because of its tasks' responses. That these tasks run proves nothing then. */
 export function hasFailedOnResponses(service: Pick<Service, "updateStatus">): boolean {
   const isUpdate = service.updateStatus?.state === "UPDATE_PAUSED";
   return isUpdate && updateReasonOf(service)?.kind === "bad-answers";
 }
 
-/** Whether a failure had paused the update or rollback, which then completed without a user's help. */
+/** Whether a failure had paused the service, which then recovered without a user's help. */
 export function hasHealed(service: Service): boolean {
   return updateReasonOf(service)?.kind === "healed";
 }
@@ -110,15 +119,48 @@ export function completeUpdate(service: Service, nowMs: number): StatusAction {
     : setStatus(service, "UPDATE_COMPLETED", undefined, { completedAt });
 }
 
-/** Ends a pause after a failure, because all slots have recovered. */
-export function completePausedUpdate(service: Service, nowMs: number): StatusAction {
+/** Ends the pause of a revision that had completed before, because all slots have recovered. */
+export function endPause(service: Service, nowMs: number): StatusAction {
   const state = isRollback(service) ? "ROLLBACK_COMPLETED" : "UPDATE_COMPLETED";
-  const failure = updateReasonOf(service);
   const isAbandoned = currentRevisionOf(service).cause === "CAUSE_ABANDONED_ROLLBACK";
   const kind = isAbandoned && isRollback(service) ? "rollback-failed" : "healed";
-  const reason = { kind, taskId: failure?.taskId ?? "", detail: "" } as const;
+  const reason = { kind, taskId: updateReasonOf(service)?.taskId ?? "", detail: "" } as const;
   const action = setStatus(service, state, reason, { completedAt: toTimestamp(nowMs) });
   return { ...action, outcome: "REVISION_COMPLETED" };
+}
+
+/** Pauses an abandoned rollback because of a task that has failed since. */
+export function pauseAgain(service: Service, taskId: string, nowMs: number): StatusAction {
+  const reason = { kind: "task-failed", taskId, detail: "" } as const;
+  return setStatus(service, "ROLLBACK_PAUSED", reason, { startedAt: toTimestamp(nowMs) });
+}
+
+/** Starts a paused rollback again. It keeps its reason, since no person has asked for this. */
+export function retryRollback(service: Service, nowMs: number): Action {
+  const fields = {
+    startedAt: toTimestamp(nowMs),
+    ...defined({ rollback: service.updateStatus?.rollback }),
+  };
+  const { serviceId, specVersion, status } = setStatus(
+    service,
+    "ROLLBACK_STARTED",
+    updateReasonOf(service),
+    fields,
+  );
+  return { kind: "retryRollback", serviceId, specVersion, status };
+}
+
+/** Ends a fallback or a retry that Skep has started for a failed revision, which stays failed. */
+export function endOwnRollout(service: Service, nowMs: number): StatusAction {
+  const reason = updateReasonOf(service);
+  return reason?.kind === "rollback-failed"
+    ? { ...completeUpdate(service, nowMs), outcome: "REVISION_FAILED" }
+    : setStatus(
+        service,
+        "ROLLBACK_PAUSED",
+        reason,
+        defined({ rollback: service.updateStatus?.rollback }),
+      );
 }
 
 /** Pauses or rolls back an update after too many failures, citing the first one. A failed rollback is only paused. */

@@ -21,8 +21,15 @@ export const routeInheritance: Feature = {
     /,\s*(allow|deny|rate)=off\b/.test(routesIn(serviceAnnotations?.labels) ?? ""),
 };
 
+export const detachedRuns: Feature = {
+  name: "detached-runs",
+  title: "detached one-off commands",
+  // A node without it would never start the command, and a leader would remove its task.
+  isNeededBy: ({ spec }) => spec?.oneOff?.isDetached === true,
+};
+
 /** The features that are newer than the previous release. After a release, their names move to the baseline. */
-export const features: readonly Feature[] = [routeInheritance];
+export const features: readonly Feature[] = [routeInheritance, detachedRuns];
 
 /** The names that this version reports, and accepts in stored data. */
 export const featureNames: readonly string[] = [

@@ -1,6 +1,6 @@
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import { privilegesOf } from "../privileges/task-privileges.ts";
+import { privilegesOf } from "../containers/privileges/task-privileges.ts";
 
 /**
  * `EndpointAssignment.probeMtu` for a node's own address or one of its tasks. Omitted for a container with NET_ADMIN,

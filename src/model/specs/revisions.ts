@@ -80,5 +80,12 @@ export function withPreviewedSpec(service: Service, spec: ServiceSpec): Service 
   };
   // No task has this spec version, which forces a comparison by spec content.
   const specVersion = { index: Number.MAX_SAFE_INTEGER };
-  return { ...service, spec, specVersion, previousSpec: service.spec, revisionHistory };
+  return {
+    ...service,
+    spec,
+    specVersion,
+    previousSpec: service.spec,
+    revisionHistory,
+    lastRun: null,
+  };
 }

@@ -18,6 +18,7 @@ import { volumeReconciler } from "./data/volumes/volume-reconciler.ts";
 import { ExecRelay } from "./exec/exec-relay.ts";
 import { hookRunner } from "./exec/one-off/hooks.ts";
 import { OneOffs } from "./exec/one-off/one-offs.ts";
+import { runReconciler } from "./exec/runs/run-reconciler.ts";
 import { FailureRecorder } from "./failures/failure-recorder.ts";
 import { AddressLoop } from "./floating/address-loop.ts";
 import { copyReconciler } from "./images/copy-reconciler.ts";
@@ -130,6 +131,7 @@ export function platformLeader(deps: PlatformLeaderDeps) {
       ...deps,
       debounceMs: 10,
     }),
+    new ReconcileLoop(runReconciler, deps),
     new ReconcileLoop(volumeReconciler, deps),
     new ReconcileLoop(backupReconciler, deps),
     outages,

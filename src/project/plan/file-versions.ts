@@ -1,20 +1,36 @@
+import type { KeptFileJson } from "../../api/wire/release.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import type { FileIds } from "../specs/stack-container.ts";
 import { compareSpecs, type FieldChange } from "./compare-specs.ts";
 import type { FileStep, ServiceStep, StackPlan } from "./plan-stack.ts";
 
 /**
- * Marks the secrets in `names` as changed, and updates the steps of all services that use a changed secret or config.
+ * Marks the secrets in `names` as changed and the `kept` configs as unchanged, and updates the steps of all services
+ * that use a changed secret or config.
  */
-export function withChangedSecrets(plan: StackPlan, names: readonly string[]): StackPlan {
+export function withChangedSecrets(
+  plan: StackPlan,
+  names: readonly string[],
+  kept: readonly KeptFileJson[] = [],
+): StackPlan {
+  const configs = plan.configs.map((step) =>
+    kept.some(({ Kind, Name }) => Kind === "config" && Name === step.request.Name)
+      ? { ...step, action: "keep" as const }
+      : step,
+  );
   const secrets = plan.secrets.map((step) =>
     names.includes(step.request.Name) ? { ...step, action: "changed" as const } : step,
   );
   // The new versions have no IDs yet.
   const unknownIds = (steps: readonly FileStep[]) =>
     new Map(steps.flatMap((step) => (step.action === "changed" ? [[step.request.Name, ""]] : [])));
-  const ids = { secrets: unknownIds(secrets), configs: unknownIds(plan.configs) };
-  return { ...plan, secrets, services: plan.services.map((step) => withVersions(step, ids)) };
+  const ids = { secrets: unknownIds(secrets), configs: unknownIds(configs) };
+  return {
+    ...plan,
+    secrets,
+    configs,
+    services: plan.services.map((step) => withVersions(step, ids)),
+  };
 }
 
 /** Points a step's spec at these secret and config versions. The ID "" stands for a version yet to be created. */

@@ -2,11 +2,12 @@ import { isDeepStrictEqual } from "node:util";
 import { autoscaleIn, parsePolicy, withinBounds } from "../../api/syntax/autoscale/policy.ts";
 import { hasOwnEncryption } from "../../api/syntax/network-settings.ts";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
+import { temporaryRunIn } from "../../api/syntax/temporary-label.ts";
 import type { NetworkJson } from "../../api/wire/network.ts";
 import { isUpdatePaused } from "../../api/wire/reasons.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { defined } from "../../base/defined.ts";
-import { scopedName } from "../names.ts";
+import { objectName, scopedName } from "../names.ts";
 import type { Dependency } from "../schema/dependencies.ts";
 import type { StackModel } from "../schema/stack-model.ts";
 import {
@@ -24,6 +25,8 @@ import type { HeldImage } from "./database-images.ts";
 /** The action for one secret or config. */
 export interface FileStep {
   readonly request: FileRequestJson;
+  /** The absolute path of the file that fills it, if one does. */
+  readonly file?: string;
   /** The deployed object, if it exists. */
   readonly present?: { readonly id: string; readonly version: number };
   /**
@@ -139,14 +142,12 @@ export function planStack(
       ({ Name }) => !state.networks.some((network) => network.Name === Name),
     ),
     // The data of a secret cannot be read back.
-    secrets: fileRequests(stack, model.secrets).map((request) =>
-      fileStep(request, state.secrets, () => undefined),
-    ),
-    configs: fileRequests(stack, model.configs).map((request) =>
-      fileStep(request, state.configs, ({ Spec }) => Spec.Data),
-    ),
+    secrets: fileSteps(stack, model.secrets, state.secrets, () => undefined),
+    configs: fileSteps(stack, model.configs, state.configs, ({ Spec }) => Spec.Data),
     services,
-    orphans: state.services.filter(({ Spec }) => !desiredNames.has(Spec.Name)),
+    orphans: state.services.filter(
+      ({ Spec }) => !desiredNames.has(Spec.Name) && !temporaryRunIn(Spec.Labels),
+    ),
     warnings: requests.flatMap((request) => networkWarning(request, state.networks)),
   };
 }
@@ -189,6 +190,21 @@ export function withCurrentReplicas(
     ...spec,
     Mode: { Replicated: { Replicas: withinBounds(parsePolicy(policy), current) } },
   };
+}
+
+function fileSteps<T extends StackState["secrets" | "configs"][number]>(
+  stack: string,
+  objects: StackModel["secrets"],
+  deployed: readonly T[],
+  dataOf: (file: T) => string | undefined,
+): FileStep[] {
+  const paths = new Map(
+    Object.entries(objects).map(([key, object]) => [objectName(stack, key, object), object.file]),
+  );
+  return fileRequests(stack, objects).map((request) => ({
+    ...fileStep(request, deployed, dataOf),
+    ...defined({ file: paths.get(request.Name) }),
+  }));
 }
 
 function fileStep<T extends StackState["secrets" | "configs"][number]>(

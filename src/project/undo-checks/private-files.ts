@@ -2,16 +2,9 @@ import { basename, dirname, join, relative } from "node:path";
 import type { Entry } from "../../api/syntax/project-files/archive.ts";
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import { groupBy } from "../../base/lists.ts";
-import {
-  type Checkout,
-  isOwnSource,
-  isSoleCheckout,
-  senderOfVersion,
-} from "../checkout/checkout.ts";
+import { type Checkout, isOwnSource, isSoleCheckout } from "../checkout/checkout.ts";
 import { isBuildOutput, isToolLeftover } from "../checkout/generated-files.ts";
-import { objectName } from "../names.ts";
 import { isBelow, isWithin, projectRelativePath } from "../schema/project-paths.ts";
-import type { StackModel } from "../schema/stack-model.ts";
 import { abbreviateNames, type Finding, valuesName } from "./finding.ts";
 
 interface Deploy {
@@ -45,12 +38,11 @@ export function privateEntryFindings(
     const replaced = entries
       .flatMap(({ path }) => byPath.get(path) ?? [])
       .filter((entry) => entry.isLocal && !isOwn(entry));
-    const isKnown =
-      entries.every(({ isLocal }) => !isLocal) ||
-      files.some(
-        (file) => file.isLocal && isOwn(file) && isWithin(join(root, file.path), source),
-      ) ||
-      (replaced.length === 0 && isSoleCheckout(checkout, releases));
+    const mayAdd =
+      isSoleCheckout(checkout, releases) ||
+      files.some((file) => file.isLocal && isOwn(file) && isWithin(join(root, file.path), source));
+    // Nothing tells a stale copy of another checkout's file from an edited one, so replacing it always needs an answer.
+    const isKnown = entries.every(({ isLocal }) => !isLocal) || (replaced.length === 0 && mayAdd);
     const paths = (replaced.length > 0 ? replaced : entries).map(({ path }) => join(root, path));
     const finding = newSourceFinding(checkout, source, paths, replaced[0]?.sender);
     if (!isKnown) return finding;
@@ -76,30 +68,6 @@ export function buildEntryFindings(
     ...compare(sent.filter(isEnvFile)),
     ...compare(others).map(({ text }): Finding => ({ kind: "private-file", text })),
   ];
-}
-
-/** Finds the secrets and configs that this checkout's private files would add, or take over from another checkout. */
-export function privateObjectFindings(
-  { checkout, releases }: Deploy,
-  model: StackModel,
-): Finding[] {
-  const current = releases.find(({ State }) => State === "deployed");
-  if (current === undefined) return [];
-  return (["Secrets", "Configs"] as const).flatMap((list) =>
-    Object.entries(list === "Secrets" ? model.secrets : model.configs).flatMap(([key, object]) => {
-      const { file, data } = object;
-      if (!file || !data || !isPrivate(checkout, file)) return [];
-      const name = objectName(current.Stack, key, object);
-      const version = current[list].find(({ Name }) => Name === name);
-      const sender = version && senderOfVersion(releases, version.ID);
-      if (sender ? isOwnSource(checkout, sender) : isSoleCheckout(checkout, releases)) return [];
-      return { ...newSourceFinding(checkout, file, [file], sender), object: { list, name } };
-    }),
-  );
-}
-
-function isPrivate({ hasGit, repoRoot, isIgnored }: Checkout, path: string): boolean {
-  return hasGit && (isIgnored(path) || !path.startsWith(`${repoRoot}/`));
 }
 
 function topmostIgnored(checkout: Checkout, path: string): string {

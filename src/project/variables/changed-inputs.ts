@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
-import type { InputsJson } from "../../api/wire/variables.ts";
+import type { InputsJson, StoredJson, VariableChangeJson } from "../../api/wire/variables.ts";
 import { isEnvFile, valuesIn } from "./env-texts.ts";
+import type { Store } from "./fill/source-records.ts";
 import { publicNames } from "./read-inputs.ts";
 import { overridesOf, storedText } from "./stored-files.ts";
 
@@ -56,4 +57,18 @@ export function finalizeInputs(
     Object.entries(inputs.Shell).filter(([name]) => !names.includes(name)),
   );
   return { ...inputs, Shell, PublicNames: publicNames(stack, texts, inputs.Stored) };
+}
+
+/** The change that turns the stored variables `before` into `after`. */
+export function storeChange(
+  before: StoredJson,
+  { Stored, Imports, Sources = [], Former }: Store,
+): Pick<VariableChangeJson, "Set" | "Unset" | "Imports"> {
+  return {
+    Set: Object.fromEntries(
+      Object.entries(Stored).filter(([name, value]) => before.Stored[name] !== value),
+    ),
+    Unset: Object.keys(before.Stored).filter((name) => !Object.hasOwn(Stored, name)),
+    Imports: { ...Imports, Sources, ...(Former && { Former }) },
+  };
 }

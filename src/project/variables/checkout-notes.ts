@@ -1,123 +1,68 @@
 import { relative } from "node:path";
-import { isClientSetting } from "../../api/syntax/variables/limits.ts";
-import type { InputFileJson } from "../../api/wire/variables.ts";
-import { fewNames } from "../../base/lists.ts";
+import { abbreviateNames } from "../undo-checks/finding.ts";
 import { valuesIn } from "./env-texts.ts";
-import type { Checkout, LoadedCheckout } from "./read-checkout.ts";
-import { importedAt, overridesOf, removedNames, storedNamesAt } from "./stored-files.ts";
+import type { LoadedCheckout } from "./loaded-checkout.ts";
+import type { Checkout } from "./read-inputs.ts";
+import { gitOwner, referenceDefinitions } from "./sources.ts";
+import { importedAt, overridesOf, removedNames } from "./stored-files.ts";
 
-/**
- * Tells the user which variables of a deploy do not come from the checkout's files: those that `skep env` has stored in
- * the cluster, and those retained from the last deploy. Messages never contain values.
- */
+/** Tells the user what a deploy stores, and where it uses the store instead of the checkout. Never contains values. */
 export function checkoutNotes(
-  { shell, folder, sources }: Checkout,
+  { folder, shell }: Checkout,
   reading: LoadedCheckout,
 ): { readonly lines: string[]; readonly warnings: string[] } {
-  const { inputs, context, localFiles, retainedFiles, referenced } = reading;
+  const { inputs, context, outcomes, ownFiles, staleInShell, referenced, unknown } = reading;
+  const keptLine = (names: readonly string[], source: string, verb = "set") =>
+    names.length === 0
+      ? []
+      : `Kept ${abbreviateNames(names)} as stored, although ${source} differs; to change that, run \`skep env ${verb} -p ${context.stack} ${names[0]}\``;
   const overrides = overridesOf(inputs, context.stack);
-  const storedAt = (path: string) =>
-    new Map(Object.entries({ ...importedAt(inputs, path)?.Values, ...overrides }));
-  const removed = new Set(removedNames(inputs));
-  const overridden = namesByFile(localFiles, ({ Path }) => {
-    const stored = storedAt(Path);
-    return (name, value) => stored.has(name) && stored.get(name) !== value;
-  });
-  const onlyRetained = namesByFile(retainedFiles, ({ Path }) => {
-    const stored = storedNamesAt(inputs, Path);
-    return (name) => !stored.has(name) && !isClientSetting(name);
-  });
-  const addedToImport = namesByFile(localFiles, ({ Kind, Path }) => {
-    const stored = storedNamesAt(inputs, Path);
-    const isImported = importedAt(inputs, Path) !== undefined;
-    return (name) =>
-      isImported &&
-      !stored.has(name) &&
-      !isClientSetting(name) &&
-      (Kind === "env" || referenced.has(name));
-  });
+  const removed = removedNames(inputs);
+  const overriddenInGit = ownFiles.local
+    .filter(({ Owner }) => Owner === gitOwner)
+    .flatMap(({ Path, Text }) => {
+      const stored = new Map(Object.entries({ ...importedAt(inputs, Path)?.Values, ...overrides }));
+      const names = [...valuesIn(Text)].flatMap(([name, value]) =>
+        (stored.get(name) ?? value) !== value || removed.includes(name) ? name : [],
+      );
+      return keptLine(names, `${Path} in Git`);
+    });
   const isRequired = (path: string) =>
     reading.envFileUsers.some(({ fields }) =>
       fields.env_file?.some((envFile) => envFile.path === path && envFile.required !== false),
     );
   const lines = [
-    ...overridden.map(
-      ([path, names]) =>
-        `The stored variables override ${names} of ${path}; \`skep env set\` and \`skep env import\` change them`,
+    ...outcomes.flatMap(({ path, applied }) =>
+      applied.length > 0
+        ? `The changes of ${abbreviateNames(applied)} in ${path} are stored if the deploy succeeds`
+        : [],
     ),
-    ...addedToImport.map(
-      ([path, names]) => `This checkout's ${path} adds ${names} to the imported ${path}`,
+    ...outcomes.flatMap(({ path, kept }) => keptLine(kept, `this checkout's ${path}`)),
+    ...outcomes.flatMap(({ path, undeleted }) =>
+      keptLine(undeleted, `this checkout's ${path}`, "unset"),
     ),
-    ...namesByFile(localFiles, (_file) => (name) => removed.has(name)).map(
-      ([path, names]) =>
-        `\`skep env unset\` has removed ${names} of ${path}; \`skep env set\` and \`skep env import\` undo that`,
-    ),
-    ...onlyRetained.map(([path, names]) => {
-      // The retained file may be the last deploy's `--env-file`, which now substitutes for the missing `.env`.
-      const missingFile = retainedFiles.some(({ Kind, Path }) => Kind === "env" && Path === path)
-        ? path
-        : ".env";
-      return `This checkout has no ${missingFile}, so the stack keeps its values of ${names}; to remove them, deploy with an empty ${missingFile}, or use \`skep env unset\``;
-    }),
+    ...[keptLine(staleInShell, "the shell")].flat(),
+    ...overriddenInGit,
+    ...ownFiles.retained
+      .filter(({ Path, Text }) => Text !== "" || importedAt(inputs, Path))
+      .map(({ Path }) => `Kept the stack's ${Path}, which this checkout lacks`),
     ...[...reading.missing]
       .filter(isRequired)
       .map((path) => `The stored variables stand in for ${relative(folder, path)}`),
   ];
-  const warnings = omittedValueWarnings(reading);
-  const stored = new Map(
-    reading.envFiles
-      .flatMap(({ file }) => [...storedAt(relative(folder, file))])
-      .concat(Object.entries(overrides)),
-  );
-  const overriddenByShell = [...stored].flatMap(([name, value]) =>
-    referenced.has(name) && (shell(name) ?? value) !== value ? name : [],
-  );
+  const definitions = referenceDefinitions(inputs);
+  const overriddenByShell = [...referenced].filter((name) => {
+    const [first, second] = definitions(name);
+    return first?.kind === "shell" && second?.kind === "store" && shell(name) !== second.value;
+  });
+  const warnings = [];
   if (overriddenByShell.length > 0)
     warnings.push(
       `the environment of this command overrides the stored ${overriddenByShell.join(", ")}, for this deploy only`,
     );
-  if (reading.unknown.length > 0)
+  if (unknown.length > 0)
     warnings.push(
-      `this checkout has no .env, and the present release does not show whether that had ${reading.unknown.join(", ")}; if so, \`skep env import .env\` in the other checkout stores them`,
+      `this checkout has no .env, and the present release does not show whether that had ${unknown.join(", ")}; if so, \`skep env import .env\` in the other checkout stores them`,
     );
-  const composeFileSetting = reading.retainedFiles.flatMap(
-    ({ Text }) => valuesIn(Text).get("COMPOSE_FILE") ?? [],
-  )[0];
-  if (
-    composeFileSetting !== undefined &&
-    composeFileSetting !== sources.map(({ file }) => file).join(":")
-  )
-    warnings.push(
-      `the .env that this checkout lacks has COMPOSE_FILE=${composeFileSetting}; name those files with -f`,
-    );
-  return { lines, warnings };
-}
-
-// Lists each file's path with the names of its variables that pass the file's filter. Merges by path, because `.env` is
-// often listed twice: for interpolation and as an `env_file`.
-function namesByFile(
-  files: readonly InputFileJson[],
-  filterOf: (file: InputFileJson) => (name: string, value: string) => boolean,
-): [string, string][] {
-  const names = new Map<string, Set<string>>();
-  for (const file of files) {
-    const { Path, Text } = file;
-    const isWanted = filterOf(file);
-    for (const [name, value] of valuesIn(Text))
-      if (isWanted(name, value)) names.set(Path, (names.get(Path) ?? new Set<string>()).add(name));
-  }
-  return [...names].map(([path, fileNames]) => [path, [...fileNames].join(", ")]);
-}
-
-// Reports newly used variables whose values are only in the env file of the checkout that deployed earlier.
-function omittedValueWarnings(reading: LoadedCheckout): string[] {
-  const { retainedFiles, referenced, variables, inputs } = reading;
-  const removed = removedNames(inputs);
-  return retainedFiles.flatMap(({ Path, OmittedNames = [] }) => {
-    const names = OmittedNames.filter(
-      (name) => referenced.has(name) && variables(name) === undefined && !removed.includes(name),
-    );
-    if (names.length === 0) return [];
-    return `this deploy has no value for ${fewNames(names)}, which an earlier deploy found in ${Path} but did not use; deploy from a checkout that has that file, or use \`skep env set\``;
-  });
+  return { lines: [...new Set(lines)], warnings };
 }

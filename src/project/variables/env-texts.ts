@@ -1,13 +1,9 @@
 import { parseDotenv } from "../../api/syntax/variables/dotenv.ts";
 import type { InputFileJson } from "../../api/wire/variables.ts";
-import type { ComposeSource } from "../load/load.ts";
 
 const unsetComment = " # removed by skep env unset";
 
-/**
- * The kinds: "dotenv" is the merged interpolation input (`.env` or all `--env-file`s), "dotenv-part" is one of several
- * `--env-file`s, and "env" is any other env file, such as a service's `env_file`.
- */
+/** See `InputFileJson` for the kinds. */
 export function isEnvFile(file: InputFileJson): boolean {
   return isDotenvFile(file) || file.Kind === "env";
 }
@@ -31,15 +27,30 @@ export function valuesIn(text: string): Map<string, string> {
   );
 }
 
-/** Like `valuesIn`, but a value that may have references stays as written, so that it changes only with its own line. */
-export function unexpandedValuesIn(text: string): Map<string, string> {
-  const lines = linesIn(text);
+/**
+ * Like `valuesIn`, but a value that may have references stays as written, so that it changes only with its own line. A
+ * name without a value gets a text that no value can be.
+ */
+export function writtenValuesIn(text: string): Map<string, string> {
+  const { assignments, sourceTexts } = parseDotenv(text, () => undefined);
   return new Map(
-    [...valuesIn(text)].map(([name, value]) => {
-      const line = lines.get(name) ?? "";
-      return [name, line.includes("$") ? line.replace(/^[^=:]*[=:]/, "").trim() : value];
+    assignments.flatMap(({ name, value = "\0" }, index): [string, string][] => {
+      const line = sourceTexts[index] ?? "";
+      if (line === name + unsetComment) return [];
+      return [[name, line.includes("$") ? line.replace(/^[^=:]*[=:]/, "").trim() : value]];
     }),
   );
+}
+
+/** Empties the lines of these variables. All other lines keep their numbers. */
+export function blankAssignments(text: string, names: readonly string[]): string {
+  if (names.length === 0) return text;
+  const { assignments, sourceTexts } = parseDotenv(text, () => undefined);
+  const lines = text.split(/\r\n?|\n/);
+  for (const [index, { name, line }] of assignments.entries())
+    if (names.includes(name))
+      lines.fill("", line - 1, line - 1 + (sourceTexts[index] ?? "").split("\n").length);
+  return lines.join("\n");
 }
 
 /** Filters the assignments of an env file. They stay verbatim, so references between them still work. */
@@ -48,15 +59,6 @@ export function onlyAssignments(text: string, shouldKeep: (name: string) => bool
   return assignments
     .flatMap(({ name }, index) => (shouldKeep(name) ? `${sourceTexts[index]}\n` : []))
     .join("");
-}
-
-/** Concatenates env files into one equivalent file. */
-export function joinedText(files: readonly ComposeSource[]): string {
-  return files.reduce((joined, { text, isFallback }) => {
-    // A fallback file only adds the variables that earlier files lack.
-    const alreadySet = isFallback ? valuesIn(joined) : undefined;
-    return joined + onlyAssignments(text, (name) => !alreadySet?.has(name));
-  }, "");
 }
 
 /** Formats values as an env file, quoted so that they parse back unchanged. */

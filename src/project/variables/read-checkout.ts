@@ -1,122 +1,89 @@
-import { relative, resolve } from "node:path";
+import { relative } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { redacted } from "../../api/syntax/variables/redacted.ts";
 import type { Variables } from "../../api/syntax/variables/substitute.ts";
 import type { InputFileJson, InputsJson, StackValuesJson } from "../../api/wire/variables.ts";
+import { lastOfEach } from "../../base/lists.ts";
 import { envVariables } from "../load/load.ts";
 import { Problems } from "../problems.ts";
 import type { UpContext } from "../semantics/draft.ts";
-import { isDotenvFile, isEnvFile } from "./env-texts.ts";
-import { inferFiles, withInferredValues } from "./migrations/infer-files.ts";
+import { noInputs } from "./changed-inputs.ts";
+import { isEnvFile } from "./env-texts.ts";
+import { fillStore, type LineUse, withoutDeployedLines } from "./fill/fill-store.ts";
+import { withMovedFiles } from "./fill/moved-files.ts";
+import { type Store, wasInShell, withShellSource } from "./fill/source-records.ts";
+import type { LoadedCheckout } from "./loaded-checkout.ts";
+import { withInferredInputs } from "./migrations/infer-files.ts";
+import { withCopiesInStore } from "./migrations/recorded-copies.ts";
 import { checkOutsidePaths, withLocalPaths } from "./outside-paths.ts";
-import { type LoadedProject, type ProjectSource, publicNames, readInputs } from "./read-inputs.ts";
-import { restoredDotenvs } from "./record-dotenvs.ts";
-import { envFilesToRecord } from "./record-env-files.ts";
-import { fileFinder } from "./record-owners.ts";
-import { overridesOf, storedDotenvs, storedNames } from "./stored-files.ts";
+import { EnvFiles } from "./read-env-files.ts";
+import {
+  type Checkout,
+  type LoadedProject,
+  type ProjectSource,
+  publicNames,
+  readInputs,
+} from "./read-inputs.ts";
+import { lineUses, recordOf } from "./record-env-files.ts";
+import { replacedIn } from "./replaced.ts";
+import { gitOwner, isProjectVariable } from "./sources.ts";
+import { importedAt, isDeployed, overridesOf, storedDotenvs, storedNames } from "./stored-files.ts";
 
 /** Larger compose files are not recorded in the release, so `skep env` cannot apply changes without a checkout. */
 const recordedLengthMax = 512 * 1024;
+/** An env file can name another through an `include`, so each reading may come across further files. */
+const readingsMax = 8;
 
-/** A project on this machine. */
-export interface Checkout extends ProjectSource {
-  /** Whether the default `.env` applies but does not exist. */
-  readonly lacksDotenv: boolean;
-  readonly folderInRepository: string;
-  /** Identifies this checkout. */
-  readonly owner: string;
-  /** Whether git tracks a file. Undefined without git. */
-  isTracked(path: string): boolean | undefined;
-}
-
-export interface LoadedCheckout extends LoadedProject {
-  readonly context: UpContext;
-  /** Looks up settings such as COMPOSE_PROFILES in the shell, the stored variables and the env files. */
-  readonly setting: Variables;
-  /**
-   * The files and variables to record in the release. A file of the kind "dotenv" interpolates the compose files; one
-   * of the kind "env" is any other env file, such as a service's `env_file`.
-   */
-  readonly inputs: InputsJson;
-  /** The env files that were read from the checkout. */
-  readonly localFiles: readonly InputFileJson[];
-  /** The env files that the checkout lacks, retained from the current release (the last successful deploy). */
-  readonly retainedFiles: readonly InputFileJson[];
-  /** For a release that recorded no inputs: the env files with which it was deployed, as far as they can be inferred. */
-  readonly inferredFiles: readonly InputFileJson[] | undefined;
-  /** The variables whose values could not be inferred from a release that recorded no inputs. */
-  readonly unknown: readonly string[];
-}
+type ContextOf = (setting: Variables) => UpContext;
 
 /** Reads a project for a deploy. `contextOf` is a callback because the active profiles depend on the variables. */
 export function readCheckout(
   checkout: Checkout,
-  cluster: StackValuesJson,
-  contextOf: (setting: Variables) => UpContext,
+  values: StackValuesJson,
+  contextOf: ContextOf,
 ): LoadedCheckout {
-  const { folder, shell } = checkout;
-  const overrides = new Map(
-    Object.entries(overridesOf(cluster, shell("COMPOSE_PROJECT_NAME") ?? "")),
-  );
-  const settingOf = (files: Checkout["envFiles"]) =>
-    envVariables(
-      storedDotenvs(cluster, folder, files),
-      (name) => shell(name) ?? overrides.get(name),
-      // Parse as Compose does. Errors are reported later, when the project is read.
-      new Problems(true),
-    );
   // A release without inputs has only its interpolated compose text, from which the env files must be inferred.
-  const lacksInputs = Boolean(cluster.Compose);
-  const { files: previousFiles, unknown } = lacksInputs
-    ? inferFiles(checkout, checkout.lacksDotenv, cluster, contextOf(settingOf(checkout.envFiles)))
-    : { files: cluster.Inputs?.Files.filter(isEnvFile) ?? [], unknown: [] };
-  const findPrevious = fileFinder(
-    { Files: previousFiles, FolderInRepository: cluster.Inputs?.FolderInRepository ?? "" },
-    checkout.folderInRepository,
-  );
-  const retainedFiles = checkout.lacksDotenv ? restoredDotenvs(previousFiles) : [];
-  const localFiles = (checkout.lacksDotenv ? [] : checkout.envFiles).map(({ file, text }) =>
-    inputFile("dotenv", relative(folder, file), text),
-  );
-  const envFiles =
-    retainedFiles.length > 0
-      ? retainedFiles.map(({ Path, Text }) => ({ file: resolve(folder, Path), text: Text }))
-      : checkout.envFiles;
-  const readText = (path: string, isEnv: boolean) => {
-    const text = checkout.readText(path, isEnv);
-    const Path = relative(folder, path);
-    const file = isEnv ? findPrevious("env", Path) : undefined;
-    if (isEnv && text !== undefined) localFiles.push(inputFile("env", Path, text));
-    else if (file !== undefined) retainedFiles.push({ ...file, Path });
-    return text ?? file?.Text;
-  };
-  const setting = settingOf(envFiles);
-  const context = contextOf(setting);
-  const source = { ...checkout, envFiles, readText, otherFiles: previousFiles };
-  const allowMissingEnvFiles = storedNames(cluster).length > 0;
-  const { project: reading, paths } = withLocalPaths(source, (watched) =>
-    readInputs(watched, cluster, context, allowMissingEnvFiles),
-  );
+  const { inferred, unknown } = values.Compose
+    ? withInferredInputs(checkout, values, contextOf(settingOf(checkout, values)))
+    : { inferred: values, unknown: [] };
+  const before = withCopiesInStore(inferred);
+  const last = before.Inputs ?? noInputs;
+  const envFiles = new EnvFiles(checkout, last);
+  const fill = (useOf?: (name: string) => LineUse) => fillFrom(checkout, before, envFiles, useOf);
+  const read = (store: Store) => readWith(checkout, { before, store }, envFiles, contextOf);
+  let trial = read(fill().store);
+  for (let count = 1; count < readingsMax; count++) {
+    const { store } = fill();
+    if (isDeepStrictEqual(store, trial.store)) break;
+    trial = read(store);
+  }
+  const useOf = lineUses(trial.reading);
+  const { store, outcomes } = fill(useOf);
+  // The trial may have its lines in another order, which matters if they refer to each other.
+  const isExact = trial.reading.problems.errors.length > 0 || hasValuesOf(trial.store, store);
+  const { reading, paths, context, setting, shell } = isExact ? trial : read(store);
   const readAlone = (watched: Checkout) => readInputs(watched, { Stored: {} }, context, true);
   checkOutsidePaths(checkout, paths, () => withLocalPaths(checkout, readAlone).paths);
-  const hasDotenv = !checkout.lacksDotenv || retainedFiles.some(isDotenvFile);
-  const ownFiles = { localFiles, retainedFiles, dotenvs: hasDotenv ? envFiles : [] };
-  const files = envFilesToRecord(checkout, ownFiles, reading, cluster, findPrevious);
+  const inShell = [...reading.referenced].filter(isProjectVariable).flatMap((name) => {
+    const value = checkout.shell(name);
+    return value === undefined ? [] : [[name, value] as const];
+  });
+  const files = [...envFiles.local.map((file) => recordOf(file, useOf)), ...envFiles.retained];
   // Keep recording the env files that services of inactive profiles may need.
-  const inactiveFiles = reading.model.up?.inactive.size
-    ? previousFiles.filter(
-        (file) => file.Kind === "env" && !files.some((candidate) => isSame(candidate, file)),
-      )
-    : [];
+  const inactiveFiles = last.Files.filter(
+    (file) =>
+      reading.model.up?.inactive.size &&
+      file.Kind === "env" &&
+      !files.some((candidate) => isSame(candidate, file)),
+  );
   const texts = checkout.sources.map(({ text }) => text);
   const inputs: InputsJson = {
-    Stored: cluster.Stored,
-    Imports: cluster.Imports,
-    // A deploy changes no stored variables, and is not a delta against an earlier release.
-    Changed: [],
-    BasedOn: 0,
-    PublicNames: publicNames(context.stack, texts, cluster.Stored),
+    ...noInputs,
+    Stored: store.Stored,
+    Imports: store.Imports,
+    PublicNames: publicNames(context.stack, texts, store.Stored),
     Shell: shellValues(reading, shell),
-    Folder: folder,
+    Folder: checkout.folder,
     FolderInRepository: checkout.folderInRepository,
     Profiles: context.profiles,
     Files: [...composeFiles(checkout, reading), ...files, ...inactiveFiles],
@@ -124,17 +91,92 @@ export function readCheckout(
   return {
     ...reading,
     context,
+    checkout: checkout.owner,
     setting,
     inputs,
-    localFiles,
-    retainedFiles,
-    inferredFiles: lacksInputs ? withInferredValues(checkout, files, cluster, context) : undefined,
+    store: { before, after: withShellSource(store, checkout.owner, inShell) },
+    outcomes,
+    staleInShell: inShell.flatMap(([name]) => (shell(name) === undefined ? name : [])),
+    ownFiles: envFiles,
     unknown,
   };
 }
 
-function inputFile(Kind: string, Path: string, Text: string): InputFileJson {
-  return { Kind, Path, Text, Owner: "" };
+// Without `useOf`, the result is a trial with all lines, which shows the lines that the project uses.
+function fillFrom(
+  checkout: Checkout,
+  before: StackValuesJson,
+  { all, local }: EnvFiles,
+  useOf: ((name: string) => LineUse) | undefined,
+): ReturnType<typeof fillStore> {
+  const moved = withMovedFiles(before, before.Inputs ?? noInputs, all, checkout);
+  const store = local
+    .flatMap(({ Owner, Path }) => (Owner === gitOwner ? Path : []))
+    .reduce(withoutDeployedLines, moved);
+  // A `.env` that is also an `env_file` counts as the latter, which comes last.
+  const files = lastOfEach(local, ({ Path }) => Path)
+    .filter(({ Owner }) => Owner !== gitOwner)
+    .map(({ Kind, Path, Text }) => ({
+      path: Path,
+      text: Text,
+      ...(Kind !== "env" && useOf && { useOf }),
+    }));
+  const filler = { checkout: checkout.owner, isTrial: !useOf };
+  return fillStore(store, files, filler);
+}
+
+function readWith(
+  checkout: Checkout,
+  { before, store }: { readonly before: StackValuesJson; readonly store: Store },
+  envFiles: EnvFiles,
+  contextOf: ContextOf,
+) {
+  const { folder } = checkout;
+  const dotenvs = storedDotenvs(before, folder, envFiles.dotenvs);
+  const isReplaced = replacedIn(
+    before,
+    dotenvs.map(({ file }) => relative(folder, file)),
+  );
+  const shell: Variables = (name) => {
+    const value = checkout.shell(name);
+    const isStale =
+      value !== undefined && isReplaced(name, value) && wasInShell(before, name, value);
+    return isStale ? undefined : value;
+  };
+  const source = {
+    ...checkout,
+    shell,
+    envFiles: envFiles.dotenvs,
+    otherFiles: before.Inputs?.Files.filter(isEnvFile) ?? [],
+    readText: (path: string, isEnv: boolean) =>
+      isEnv ? envFiles.read(path) : checkout.readText(path, false),
+  };
+  const setting = settingOf(source, store);
+  const context = contextOf(setting);
+  const allowMissingEnvFiles = storedNames(before).some((name) => !isDeployed(before, name));
+  const { project: reading, paths } = withLocalPaths(source, (watched) =>
+    readInputs(watched, store, context, allowMissingEnvFiles),
+  );
+  return { reading, paths, context, setting, shell, store };
+}
+
+function hasValuesOf(trial: Store, { Imports }: Store): boolean {
+  return Imports.Files.every(({ Path, Values }) =>
+    Object.entries(Values).every(
+      ([name, value]) => importedAt(trial, Path)?.Values[name] === value,
+    ),
+  );
+}
+
+function settingOf({ folder, envFiles, shell }: ProjectSource, store: Store): Variables {
+  const stack = shell("COMPOSE_PROJECT_NAME") ?? "";
+  const overrides = new Map(Object.entries(overridesOf(store, stack)));
+  return envVariables(
+    storedDotenvs(store, folder, envFiles),
+    (name) => shell(name) ?? overrides.get(name),
+    // Parse as Compose does. Errors are reported later, when the project is read.
+    new Problems(true),
+  );
 }
 
 function isSame(a: InputFileJson, b: InputFileJson): boolean {

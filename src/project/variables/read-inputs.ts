@@ -19,6 +19,17 @@ export interface ProjectSource extends Pick<StackFiles, "readBytes"> {
   readText(path: string, isEnvFile: boolean): string | undefined;
 }
 
+/** A project on this machine. */
+export interface Checkout extends ProjectSource {
+  /** Whether the default `.env` applies but does not exist. */
+  readonly lacksDotenv: boolean;
+  readonly folderInRepository: string;
+  /** Identifies this checkout. */
+  readonly owner: string;
+  /** Whether git tracks a file. Undefined without git. */
+  isTracked(path: string): boolean | undefined;
+}
+
 export interface LoadedProject extends ReturnType<typeof readStack> {
   /** The names of the variables that were looked up. */
   readonly referenced: ReadonlySet<string>;

@@ -1,17 +1,22 @@
 import { relative, resolve } from "node:path";
 import { parseDotenv } from "../../api/syntax/variables/dotenv.ts";
-import { isClientSetting } from "../../api/syntax/variables/limits.ts";
-import type { ImportedFileJson, StoredJson, ValuesJson } from "../../api/wire/variables.ts";
+import { isClientSetting, variableProblem } from "../../api/syntax/variables/limits.ts";
+import {
+  type ImportedFileJson,
+  noImports,
+  type StoredJson,
+  type ValuesJson,
+} from "../../api/wire/variables.ts";
 import type { ComposeSource } from "../load/load.ts";
-import { placeholdersIn, valuesIn, withPlaceholders } from "./env-texts.ts";
+import { valuesIn, withPlaceholders } from "./env-texts.ts";
 import { layeredText } from "./layered-text.ts";
 
 export function importedFile(Kind: string, Path: string, Text: string): ImportedFileJson {
-  const values = [...valuesIn(Text)].filter(([name]) => !isClientSetting(name));
+  const values = [...valuesIn(Text)].filter(([name, value]) => !variableProblem(name, value));
   return { Kind, Path, Text, Values: Object.fromEntries(values) };
 }
 
-/** The file that `skep env import` stored for `path`. The path "" holds values that belong to no project file. */
+/** The stored file for `path`. The path "" holds values that belong to no project file. */
 export function importedAt({ Imports }: StoredJson, path: string): ImportedFileJson | undefined {
   return Imports?.Files.find(({ Path }) => Path === path);
 }
@@ -32,18 +37,13 @@ export function removedNames({ Imports }: StoredJson): string[] {
   );
 }
 
-/** The variables for which the stored state overrides a checkout's env file at this path. */
-export function storedNamesAt(stored: StoredJson, path: string): Set<string> {
-  const values = {
-    ...importedAt(stored, path)?.Values,
-    ...importedAt(stored, "")?.Values,
-    ...stored.Stored,
-  };
-  return new Set([
-    ...Object.keys(values),
-    ...removedNames(stored),
-    ...placeholdersIn(importedAt(stored, path)?.Text ?? ""),
-  ]);
+export function markOf({ Imports = noImports }: StoredJson, name: string): string | undefined {
+  return Object.hasOwn(Imports.Marks, name) ? Imports.Marks[name] : undefined;
+}
+
+/** Whether a deploy has stored the variable, and not `skep env`, which refuses some names that a file may have. */
+export function isDeployed(stored: StoredJson, name: string): boolean {
+  return markOf(stored, name) === "deployed" || variableProblem(name, "") !== undefined;
 }
 
 /** The stored values that override all env files. Imported values can refer to `stack` as $COMPOSE_PROJECT_NAME. */

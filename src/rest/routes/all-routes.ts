@@ -21,6 +21,7 @@ import { privilegeRoutes } from "./privileges.ts";
 import { problemRoutes } from "./problems.ts";
 import { relayRoutes } from "./relays.ts";
 import { releaseRoutes } from "./releases.ts";
+import { runRoutes } from "./runs.ts";
 import { secretAndConfigRoutes } from "./secrets-and-configs.ts";
 import { serviceRunRoutes } from "./service-run.ts";
 import { serviceRoutes } from "./services.ts";
@@ -68,6 +69,7 @@ export const allRoutes: readonly Route[] = [
   ...variableRoutes,
   ...dryRunRoutes,
   ...serviceRunRoutes,
+  ...runRoutes,
   ...relayRoutes,
   ...privilegeRoutes,
   ...taskRoutes,

@@ -3,6 +3,8 @@ import type { DryRunService } from "../../gen/skep/DryRunService.ts";
 import { readJson } from "../http/body.ts";
 import { ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
+import { readConfigSpec } from "../translate/cluster/config.ts";
+import { keptFilesField } from "../translate/cluster/release.ts";
 import { readSecretSpec } from "../translate/cluster/secret.ts";
 import { admitService } from "../translate/fields/admit-labels.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
@@ -21,11 +23,12 @@ async function dryRun(request: RestRequest, { backend }: RestContext): Promise<R
     ignored: admitService(json),
     spec: readServiceSpec(json),
   }));
-  const { services, changedSecrets, findings } = await backend.cluster.dryRun({
+  const { services, changedSecrets, keptFiles, findings } = await backend.cluster.dryRun({
     services: requested.map(({ spec }) => spec),
     removedServiceIds: body.texts("RemovedServices"),
     stoppedServices: body.texts("StoppedServices"),
     secrets: body.list("Secrets", readSecretSpec),
+    configs: body.list("Configs", readConfigSpec),
   });
   const ignored = new Map(
     requested.map((service) => [service.spec.annotations?.name, service.ignored]),
@@ -33,6 +36,7 @@ async function dryRun(request: RestRequest, { backend }: RestContext): Promise<R
   const response: DryRunResponseJson = {
     Services: services.map((service) => serviceJson(service, ignored.get(service.name) ?? [])),
     ChangedSecrets: changedSecrets,
+    ...keptFilesField(keptFiles),
     ...(findings?.items.length ? { Findings: findings.items.map(findingJson) } : {}),
   };
   return ok(response);

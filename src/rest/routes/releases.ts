@@ -22,6 +22,7 @@ import { readConfigSpec } from "../translate/cluster/config.ts";
 import { expiryJson, readLifetime } from "../translate/cluster/expiry.ts";
 import { inputsJson, readInputs } from "../translate/cluster/inputs.ts";
 import {
+  keptFilesField,
   progressJson,
   readReleaseOptions,
   readRollbackOptions,
@@ -200,8 +201,10 @@ async function create(
     ],
     ...(response.findings && { Findings: response.findings.items.map(findingJson) }),
     ...(response.dataChanges?.texts.length ? { DataChanges: response.dataChanges.texts } : {}),
+    ...keptFilesField(response.keptFiles),
     ...(response.skipsDowngrade && { SkipsDowngrade: true }),
     ...(rollbackInputs && { Inputs: inputsJson(rollbackInputs) }),
+    ...(response.earlierInputs && { EarlierInputs: inputsJson(response.earlierInputs) }),
   };
   return isDryRun || response.isUnchanged ? ok(json) : created(json);
 }
@@ -218,13 +221,12 @@ async function delegateLogins(request: RestRequest, { backend }: RestContext): P
 }
 
 async function cancel(request: RestRequest, { backend, identity }: RestContext): Promise<Reply> {
-  const { origin } = readReleaseOptions(
-    new JsonObject((await readOptionalJson(request)) ?? {}),
-    identity,
-  );
+  const body = new JsonObject((await readOptionalJson(request)) ?? {});
+  const { origin } = readReleaseOptions(body, identity);
   const { number } = await backend.cluster.cancelRelease({
     stack: stackOf(request),
     user: origin?.user ?? "",
+    number: body.integer("Release", { max: Number.MAX_SAFE_INTEGER }),
   });
   return ok({ Number: number });
 }

@@ -177,6 +177,7 @@ function versionJson(noun: string, response: WriteResponse<Config>): FileVersion
   return {
     ID: id,
     Changed: isChanged,
+    ...(response.content?.isKept && { Kept: true }),
     UpdatedServices: updatedServices,
     Warnings: [
       ...findingWarnings(response),

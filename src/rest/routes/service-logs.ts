@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { searchedHeader } from "../../api/syntax/log-pattern.ts";
 import type { LogLineJson } from "../../api/wire/log-line.ts";
 import type { LogMessage } from "../../gen/skep/LogMessage.ts";
-import type { ServiceLogsRequest } from "../backend.ts";
+import type { Backend, ServiceLogsRequest } from "../backend.ts";
 import { queryFlag, queryStreams, queryTail, queryTimeMs } from "../http/query.ts";
 import { type Reply, stream } from "../http/reply.ts";
 import type { RestContext, RestRequest } from "../http/request.ts";
@@ -16,19 +16,23 @@ import {
 } from "../streams.ts";
 
 export interface LogSubject
-  extends Pick<ServiceLogsRequest, "serviceIds" | "taskIds" | "accessLogOf" | "stack"> {
+  extends Pick<
+    ServiceLogsRequest,
+    "serviceIds" | "taskIds" | "accessLogOf" | "stack" | "withKept"
+  > {
   /** The tasks have terminals, so their output is not framed. */
   readonly tty: boolean;
 }
 
 /**
- * Serves the logs of a service, task or stack. The parameters `kept` (include removed tasks), `json` and `grep` are not
+ * Serves the logs of a service, task, stack or run. The parameters `kept` (include removed tasks), `json` and `grep` are not
  * part of Docker's API.
  */
 export async function serviceLogsReply(
   request: RestRequest,
   { backend }: RestContext,
   { tty, ...subject }: LogSubject,
+  read: Backend["node"]["serviceLogs"] = (...args) => backend.node.serviceLogs(...args),
 ): Promise<Reply> {
   const { query, signal } = request;
   const streams = queryStreams(query);
@@ -37,14 +41,15 @@ export async function serviceLogsReply(
   // The header tells the client that the lines are filtered already.
   const headers = pattern ? { [searchedHeader]: "1" } : {};
   const { stack } = subject;
-  const withKept = !subject.accessLogOf && (stack !== undefined || queryFlag(query, "kept"));
+  const withKept =
+    subject.withKept ?? (!subject.accessLogOf && (stack !== undefined || queryFlag(query, "kept")));
   const options: LineOptions = {
     names: withKept,
     details: queryFlag(query, "details"),
     timestamps: queryFlag(query, "timestamps"),
     raw: tty,
   };
-  const messages = backend.node.serviceLogs(
+  const messages = read(
     {
       ...subject,
       ...(withKept && { withKept }),

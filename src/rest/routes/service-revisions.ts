@@ -9,6 +9,7 @@ import { parseRegistryAuth } from "../../model/images/registry-auth.ts";
 import { nameOf } from "../../model/object-name.ts";
 import { specOfRevision } from "../../model/specs/revisions.ts";
 import { badRequest, clusterGet } from "../http/http-error.ts";
+import { queryFlag } from "../http/query.ts";
 import { ok, type Reply } from "../http/reply.ts";
 import { param, type RestContext, type RestRequest } from "../http/request.ts";
 import { swapFormOf } from "../translate/fields/swap.ts";
@@ -70,6 +71,13 @@ export function readRollback(query: URLSearchParams): { isRollback: boolean; rol
   throw badRequest(
     `invalid rollback "${text}": use "previous", "none" or the number of a revision`,
   );
+}
+
+/** Reads the parameter `restoreValues` of an update. Throws status 400. */
+export function readRestoreValues(query: URLSearchParams, isRollback: boolean): boolean {
+  const restoresValues = queryFlag(query, "restoreValues");
+  if (restoresValues && !isRollback) throw badRequest("restoreValues needs the parameter rollback");
+  return restoresValues;
 }
 
 /**

@@ -1,9 +1,9 @@
 import { errorMessage } from "../../base/errors.ts";
 import { newContainerId } from "../../base/ids.ts";
 import { lostExitCode, mayHaveStarted, unknownOutcome } from "../../model/task-exec.ts";
-import type { StartRun } from "../backend/runs.ts";
+import { oneOffCommand, type StartRun } from "../backend/runs.ts";
 import { readJson } from "../http/body.ts";
-import { HttpError, notFound } from "../http/http-error.ts";
+import { badRequest, HttpError, notFound } from "../http/http-error.ts";
 import { created, empty, ok, type Reply, type UpgradeReply } from "../http/reply.ts";
 import { param, type RestContext, type RestRequest, type Route } from "../http/request.ts";
 import type { RunRecord } from "../run-registry.ts";
@@ -12,6 +12,8 @@ import { readConsoleSize } from "../translate/containers/console-size.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { terminalSize } from "./containers/container-streams.ts";
 import { serveStdio } from "./containers/serve-stdio.ts";
+import { describeManualEdit } from "./manual-edit.ts";
+import { startedRunReply } from "./runs.ts";
 import { getService } from "./services.ts";
 
 /** One-off tasks, which are not part of Docker's API. The paths below /runs are like those below /exec. */
@@ -26,11 +28,18 @@ export const serviceRunRoutes: readonly Route[] = [
 async function create(request: RestRequest, context: RestContext): Promise<Reply> {
   const object = new JsonObject(await readJson(request));
   const service = await getService(context, param(request, "id"));
-  const start = await context.backend.node.prepareRun(service, {
+  const options = {
     slot: object.integer("Slot"),
     entrypoint: object.texts("Entrypoint"),
+    author: describeManualEdit(request, context, []).user,
     ...readProcess(object),
-  });
+  };
+  if (object.flag("Detach")) {
+    if (object.flag("AttachStdin")) throw badRequest("a detached command cannot have AttachStdin");
+    const command = oneOffCommand(service, options);
+    return await startedRunReply(context.backend.cluster.startDetachedRun(command));
+  }
+  const start = await context.backend.node.prepareRun(service, options);
   return addRun(context, start, object.flag("AttachStdin"));
 }
 

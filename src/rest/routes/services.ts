@@ -34,7 +34,12 @@ import { findingWarnings, guardOf, rethrowFindings } from "./guard.ts";
 import { pinTag } from "./images/pin-tag.ts";
 import { changedFields, describeManualEdit } from "./manual-edit.ts";
 import { serviceLogsReply } from "./service-logs.ts";
-import { listRevisions, readRollback, restorableSpec } from "./service-revisions.ts";
+import {
+  listRevisions,
+  readRestoreValues,
+  readRollback,
+  restorableSpec,
+} from "./service-revisions.ts";
 
 /** /services and the paths below it */
 export const serviceRoutes: readonly Route[] = [
@@ -188,6 +193,7 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
       spec: pinned.spec,
       rollback: isRollback,
       rollbackTo,
+      restoresValues: readRestoreValues(query, isRollback),
       registryAuthFrom,
       ...context.dockerDeploys.requestFields(request),
       ...guardOf(request),

@@ -49,9 +49,16 @@ async function list(request: RestRequest, { backend }: RestContext): Promise<Rep
 
 async function values(request: RestRequest, { backend }: RestContext): Promise<Reply> {
   const response = await backend.cluster.getVariables({ stack: stackOf(request) });
+  const imports = response.imports ?? { files: [], marks: {}, replaced: [] };
   const json: StackValuesJson = {
     Stored: Object.fromEntries(response.variables.map(({ name, value }) => [name, value])),
-    Imports: importsJson(response.imports ?? { files: [], marks: {} }),
+    Imports: importsJson(imports),
+    Sources: (imports.sources?.sources ?? []).map(({ checkout, path, digests }) => ({
+      Checkout: checkout,
+      Path: path,
+      Digests: digests,
+    })),
+    Replaced: imports.replaced,
     ...(response.revision && { Revision: response.revision }),
     Release: response.release,
     ...(response.inputs && { Inputs: inputsJson(response.inputs) }),

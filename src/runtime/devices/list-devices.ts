@@ -1,6 +1,6 @@
 import { type Dirent, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { unlistedDeviceFolders } from "../../model/privileges/requirements.ts";
+import { unlistedDeviceFolders } from "../../model/containers/privileges/requirements.ts";
 
 /** The scan stops once it has found this many paths. */
 const pathsMax = 4096;

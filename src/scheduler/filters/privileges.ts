@@ -1,6 +1,6 @@
 import type { Task } from "../../gen/skep/Task.ts";
-import { offersOf, requirements } from "../../model/privileges/requirements.ts";
-import { privilegesOf } from "../../model/privileges/task-privileges.ts";
+import { offersOf, requirements } from "../../model/containers/privileges/requirements.ts";
+import { privilegesOf } from "../../model/containers/privileges/task-privileges.ts";
 import { type Filter, formatNodeCount } from "./filter.ts";
 
 /** Check that the node allows the task's privileges, and has its devices. */

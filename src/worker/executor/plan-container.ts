@@ -73,8 +73,8 @@ export function planContainer(input: PlanContainerInput): ContainerSpec {
     layerPaths: input.layerPaths,
     args: commandOf(spec, dropsEntrypoint ? { ...image, entrypoint: [] } : image),
     env: env.filter((text) => !isSetBySecret(text)),
-    // The container of `service run` only idles. Its command is started with exec.
-    ...(task.spec?.oneOff && { isIdle: true }),
+    // The container of an attached `service run` only idles. Its command is started with exec.
+    ...(task.spec?.oneOff && !task.spec.oneOff.isDetached && { isIdle: true }),
     cwd: spec.dir || image.workingDir || "/",
     user: spec.user || image.user,
     groups: spec.groups,

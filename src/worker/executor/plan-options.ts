@@ -4,7 +4,7 @@ import { failedPrecondition } from "../../base/errors.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { parseDeviceRule } from "../../model/containers/host-options.ts";
-import { offersOf } from "../../model/privileges/requirements.ts";
+import { offersOf } from "../../model/containers/privileges/requirements.ts";
 import { hasOptions, optionOf, throttlesOf } from "../../model/task-options.ts";
 import type { ContainerSpec } from "../../runtime/container-spec.ts";
 

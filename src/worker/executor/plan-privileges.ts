@@ -7,9 +7,12 @@ import type { NodeOffers } from "../../gen/skep/NodeOffers.ts";
 import type { Privileges } from "../../gen/skep/Privileges.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { HostOptions } from "../../model/containers/host-options.ts";
+import { offersOf, unmetRequirements } from "../../model/containers/privileges/requirements.ts";
+import {
+  privilegesOf,
+  usedPrivilegeKeys,
+} from "../../model/containers/privileges/task-privileges.ts";
 import { parseSeccompProfile } from "../../model/containers/seccomp-profile.ts";
-import { offersOf, unmetRequirements } from "../../model/privileges/requirements.ts";
-import { privilegesOf, usedPrivilegeKeys } from "../../model/privileges/task-privileges.ts";
 import type { ContainerSpec } from "../../runtime/container-spec.ts";
 
 /**

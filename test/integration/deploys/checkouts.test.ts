@@ -204,6 +204,49 @@ describe("deploys from several checkouts", function () {
     assert.equal(await served(), "kwodt/src/dump.sql\n");
   });
 
+  it("keeps a rotated secret and config from every deploy, until the printed command applies the file", async () => {
+    const office = new DeployProject(cluster.first, "office", {
+      "compose.yaml": `services:
+  app:
+    image: skep-test
+    command: [sleep, "9999"]
+    stop_signal: SIGKILL
+    secrets: [users]
+    configs: [motd]
+    deploy: { update_config: { monitor: 100ms } }
+secrets: { users: { file: ./users.key } }
+configs: { motd: { file: ./motd } }`,
+      ...{ ".gitignore": "*.key", "users.key": "ann eve;", "new.key": "ann;", motd: "hello" },
+    });
+    const running = () =>
+      skep(cluster.first, "service", "exec", "office_app", "cat", "/run/secrets/users", "/motd");
+    await sh(office, `git init -q; ${commit}`);
+    await office.skep("deploy --resolve-image never");
+    await office.skep("secret update office_users new.key");
+    await office.skep("config update office_motd new.key");
+    const output = await office.skep("deploy --resolve-image never");
+    assert.doesNotMatch(output, /by hand/);
+    await sh(
+      office,
+      `CI=true ${binaries.skep} -H unix://${cluster.first.socket} deploy --resolve-image never`,
+    );
+    const asDocker = "--resolve-image never -c compose.yaml office";
+    assert.match(
+      await office.skep(`stack diff ${asDocker}`),
+      /Kept config office_motd.*no changes/s,
+    );
+    assert.match(await office.skep(`stack deploy ${asDocker}`), /Kept secret .*Kept config /s);
+    assert.equal(await running(), "ann;ann;");
+    const [, command = ""] = /^Kept secret office_users, .*`skep (.*)`/m.exec(output) ?? [];
+    await office.skep(command);
+    assert.equal(await running(), "ann eve;ann;");
+    for (const verb of ["rollback", "resume"])
+      assert.match(
+        await office.skep(`service ${verb} office_app --if-revision 1`, 1),
+        /is at revision \d, not 1/,
+      );
+  });
+
   it("gives a preview in CI neither an ignored file nor production's volume", async () => {
     const wiki = new DeployProject(cluster.first, "wiki", {
       "compose.yaml": `services:

@@ -194,7 +194,7 @@ services:
     assert.deepEqual(await served(), ["two", "second-key"]);
   });
 
-  it("rolls back to the former image and secret, which pruning has spared, and runs no job", async () => {
+  it("rolls back to the former image, which pruning has spared, keeps the secret, and runs no job", async () => {
     await site.skep("system prune --all --force");
     const jobs = async () =>
       sorted((await site.tasks()).filter((task) => task.JobIteration).map(({ ID }) => ID));
@@ -203,7 +203,7 @@ services:
       await site.skep("stack rollback"),
       /release 5 of stack site, a rollback to 1[\s\S]*not undo a migration/,
     );
-    assert.deepEqual(await served(), ["one", "first-key"]);
+    assert.deepEqual(await served(), ["one", "second-key"]);
     assert.deepEqual(await jobs(), before);
     assert.equal(new Set(Object.values(await site.images())).size, 1);
     const history = await site.skep("stack history --format {{.Number}}:{{.State}}");

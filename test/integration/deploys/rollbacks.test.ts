@@ -72,20 +72,25 @@ describe("a stack in an incident", function () {
       assert.match(await project.skep(`service exec data_${service} env`), /^VERSION=2$/m);
   });
 
-  it("passes the release that differs only in a variable, and succeeds if none is left", async () => {
+  it("keeps a stored value, and asks before it undoes a release that changed nothing else", async () => {
     const project = new DeployProject(cluster.first, "values", {});
+    const level = async () =>
+      /^LEVEL=(.*)$/m.exec(await project.skep("service exec values_web env"))?.[1];
     for (const version of ["1", "2"]) await deploy(project, { services: { web: server(version) } });
     await project.skep("env set LEVEL=debug");
+    assert.match(
+      await project.skep("rollback", 1),
+      /changed only values.*--accept restore:values/s,
+    );
     assert.match(await project.skep("rollback --keep-variables"), /release 2 would change nothing/);
-    assert.equal(await replicasAt("values_web", "1"), 1);
-    assert.match(await project.skep("service exec values_web env"), /^LEVEL=debug$/m);
+    assert.deepEqual([await replicasAt("values_web", "1"), await level()], [1, "debug"]);
     await project.skep("env set LEVEL=warn");
-    const tasks = await project.skep("stack ps -q");
-    assert.match(await project.skep("rollback --keep-variables"), /services already run what/);
-    assert.equal(await project.skep("stack ps -q"), tasks);
+    await project.skep("rollback --accept restore:values");
+    assert.match(await deploy(project, { services: { web: server("1") } }), /No changes/);
+    assert.equal(await level(), "debug");
   });
 
-  it("refuses to undo a rotation and scaling, and keeps them on request", async () => {
+  it("keeps a rotated secret, and refuses to undo a scaling until it is kept", async () => {
     const project = new DeployProject(cluster.first, "guard", {
       key: "leaked",
       rotated: "rotated",
@@ -98,28 +103,39 @@ describe("a stack in an incident", function () {
         secrets: { key: { file: "key" } },
       });
     await project.skep("secret update guard_key rotated");
+    assert.match(await project.skep("service rollback guard_web", 1), /restore:guard_web/);
     await project.skep("service scale guard_web=2");
-    assert.match(
-      await project.skep("rollback", 1),
-      /secret guard_key.*Replicas.*nothing was rolled back/s,
-    );
+    assert.match(await project.skep("rollback", 1), /Replicas.*nothing was rolled back/s);
 
     const line = `echo keep | script -qec "${binaries.skep} -H unix://${cluster.first.socket} rollback guard" /dev/null`;
     const { stdout } = await runCommand("sh", ["-c", line], { timeoutMs: 120_000 });
     assert.match(stdout, /Keep these changes.*is serving/s);
     assert.equal(await replicasAt("guard_web", "2"), 2);
     assert.match(await key(), /rotated/);
-    assert.match(
-      await project.skep("deploy --resolve-image never", 1),
-      /secret guard_key.*Replicas/s,
-    );
+    assert.match(await project.skep("deploy --resolve-image never", 1), /Replicas/);
 
     assert.match(
-      await project.skep("rollback --keep-variables --on-undo warn"),
-      /by hand.*Replicas/,
+      await project.skep("rollback --on-undo warn"),
+      /by hand.*Replicas.*keeps today's secret guard_key/s,
     );
     assert.equal(await replicasAt("guard_web", "1"), 1);
     assert.match(await key(), /rotated/);
+  });
+
+  it("keeps the key that a laptop has rotated in its private file, also in CI's next deploy", async () => {
+    const compose = (version: string) => ({
+      services: { web: server(version, { labels: { url: `db://\${KEY}@db` } }) },
+    });
+    const laptop = new DeployProject(cluster.first, "keys", { ".env": "KEY=leaked" });
+    await deploy(laptop, compose("1"));
+    laptop.write({ ".env": "KEY=rotated" });
+    await deploy(laptop, compose("2"));
+    await laptop.skep("rollback");
+    assert.equal(await replicasAt("keys_web", "1"), 1);
+    await deploy(new DeployProject(cluster.first, "keys", {}), compose("3"));
+    const [{ Spec, PreviousSpec }] = JSON.parse(await laptop.skep("service inspect keys_web"));
+    for (const { TaskTemplate } of [Spec, PreviousSpec])
+      assert.equal(TaskTemplate.ContainerSpec.Labels.url, "db://rotated@db");
   });
 
   it("copies the assets again when the earlier version is deployed after a rollback", async () => {

@@ -237,12 +237,13 @@ describe("updates that cannot make things worse", function () {
   const lastLines =
     /failed.*non-zero exit \(3\)\nits last log lines:\n(first\nno such table|no such table\nfirst)/;
 
-  it("ends `service create`, `update` and `rollback` when a job has failed for good", async () => {
+  it("ends `service create` and `update` when a job has failed for good", async () => {
     const job = "--mode replicated-job --restart-max-attempts 1 --restart-delay 100ms";
     assert.match(await refused(`service create --name job ${job} ${image}`, ...failing), lastLines);
     assert.match(await refused("service update --force job"), lastLines);
     await run("service update --args true job");
-    assert.match(await refused("service rollback job"), lastLines);
+    // The failing version is restored, but does not run.
+    assert.equal(await run("service rollback job"), "job\n");
     const line = `service create -q --no-resolve-image --name job2 --mode global-job --restart-condition none ${image}`;
     const output = failed("docker", await cluster.first.docker(...words(line), ...failing));
     assert.match(output, /job job2 failed.*non-zero exit \(3\)/);

@@ -74,6 +74,10 @@ describe("versions of secrets, secrets as variables, and service run", function 
       "-c",
       script,
     ]);
+  const detach = async (script: string, ...flags: string[]) =>
+    (await skep(manager, "service", "run", "-d", ...flags, "s_web", "sh", "-c", script)).trim();
+  const workerId = async () =>
+    (await skep(manager, "node", "ls", "-q", "-f", "role=worker")).trim();
   const noRunIsLeft = () =>
     until("the removal of the one-off task", 60_000, async () => {
       const all = await getJson<{ Names: string[] }[]>(worker, "/containers/json?all=1");
@@ -110,7 +114,7 @@ describe("versions of secrets, secrets as variables, and service run", function 
     const oldest = await secretId();
     await skep(manager, "secret", "update", "s_pw", write("pw", `${second}`));
     assert.equal(await passwords(), `[${second}] ${second}`);
-    await skep(manager, "service", "rollback", "s_web");
+    await skep(manager, "service", "rollback", "--restore-values", "s_web");
     assert.equal(await passwords(), `[${first}] ${first}`);
     await docker(manager, "service", "update", "-d", "--label-add", "a=b", "s_web");
     assert.equal(await secretId(), oldest);
@@ -183,13 +187,88 @@ describe("versions of secrets, secrets as variables, and service run", function 
     await noRunIsLeft();
   });
 
+  it("lists and cancels an attached command", async () => {
+    const child = run("trap 'exit 3' INT; echo ready; while true; do sleep 0.2; done");
+    await once(child.stdout, "data");
+    const exited = once(child, "exit");
+    const [name = ""] = (await skep(manager, "job", "ls", "-q", "s_web")).split("\n");
+    assert.match(await skep(manager, "job", "cancel", name), /was stopped with exit code 3/);
+    assert.deepEqual(await exited, [3, null]);
+  });
+
+  it("runs a detached command once, through restarts of the leader and of its daemon", async () => {
+    const script =
+      'echo "$A" >> /data/starts; echo begun; until [ -e /data/go ]; do sleep 0.2; done; cat /data/starts; exit 7';
+    const name = await detach(script, "-e", "A={{.x}}");
+    for (const daemon of [manager, worker]) {
+      await daemon.stop("SIGKILL");
+      await daemon.start();
+    }
+    const followed = manager.skep("job", "logs", "-f", "--raw", name);
+    await until("an exec on the worker", 60_000, async () => {
+      return (await manager.skep("service", "exec", "s_web", "touch", "/data/go")).exitCode === 0;
+    });
+    const { stdout, exitCode, stderr } = await followed;
+    assert.deepEqual([stdout, exitCode], ["begun\n{{.x}}\n", 7], stderr);
+    await noRunIsLeft();
+    assert.equal(await skep(manager, "job", "logs", "--raw", name), stdout);
+    assert.match(
+      await skep(manager, "job", "ls"),
+      new RegExp(`${name} +failed +7 .* service run -d`),
+    );
+  });
+
+  it("reports a detached command that cannot start, and lets a drain wait for one that runs", async () => {
+    const missing = await manager.skep("service", "run", "-d", "s_web", "nothing");
+    assert.equal(missing.exitCode, 125, missing.stderr);
+    assert.match(missing.stderr, /executable file not found/);
+    const name = await detach("exec sleep 1000");
+    const drained = await manager.skep("node", "drain", "--wait", "--timeout=1s", await workerId());
+    assert.ok(drained.stderr.includes(`skep job cancel ${name}`), drained.stderr);
+    assert.match(await skep(manager, "job", "cancel", name), /was stopped/);
+    await skep(manager, "node", "update", "--availability=active", await workerId());
+    assert.equal((await manager.skep("job", "logs", "-f", name)).exitCode, 137);
+  });
+
+  it("runs a job on request, follows its attempts, and stops it with its signal", async () => {
+    const script =
+      "trap 'echo bye; exit 5' TERM; echo try; [ -e /d/1 ] || { touch /d/1; exit 1; }; [ -e /d/2 ] || exec touch /d/2; sleep 1000 & wait";
+    const flags =
+      "-d --name=report --mode=replicated-job --schedule=@yearly --restart-delay=100ms --mount=src=marks,dst=/d --constraint=node.role==manager";
+    await skep(
+      manager,
+      "service",
+      "create",
+      ...flags.split(" "),
+      scriptImage.tag,
+      "sh",
+      "-c",
+      script,
+    );
+    assert.match(await skep(manager, "job", "ls", "report"), /Next run of report: \d{4}-/);
+    assert.match(await skep(manager, "service", "ls"), /NEXT RUN/);
+    assert.match(await skep(manager, "job", "run", "report"), /^report-\w+\n(.*\| try\n){2}$/);
+    const name = (await skep(manager, "job", "run", "-d", "report")).trim();
+    const logs = () => skep(manager, "job", "logs", "--raw", name);
+    await until("the run's first line", 30_000, async () => (await logs()) === "try\n");
+    assert.match(await skep(manager, "job", "cancel", name), /was stopped with exit code 5/);
+    assert.equal(await logs(), "try\nbye\n");
+  });
+
   it("removes the task when the leader is killed", async () => {
     const child = run("echo ready; exec sleep 1000");
     await once(child.stdout, "data");
-    const exited = once(child, "exit");
+    const [exited, errors] = [once(child, "exit"), text(child.stderr)];
     await manager.stop("SIGKILL");
     assert.deepEqual(await exited, [255, null]);
+    assert.match(await errors, /use "skep service run -d"/);
     await manager.start();
+    await noRunIsLeft();
+  });
+
+  it("stops a detached command with its stack", async () => {
+    await detach("exec sleep 1000");
+    await skep(manager, "stack", "rm", "s");
     await noRunIsLeft();
   });
 });

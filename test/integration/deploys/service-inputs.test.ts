@@ -198,7 +198,7 @@ describe("the inputs of each service", function () {
       await app.skep(both, 1, shell),
       /does not read prod\.env.*`--env-file prod\.env`/s,
     );
-    assert.match(await app.skep(`${both} --env-file prod.env`, 1), /has no value for RELEASE/);
+    assert.match(await app.skep(`${both} --env-file prod.env`, 1), /lacks RELEASE/);
     assert.match(
       await app.skep("deploy --env-file prod.env", 1, shell),
       /`-f compose\.yaml -f prod\.yaml`/,

@@ -91,4 +91,10 @@ describe("the temporary objects of `service run --build`", function () {
     await untilCount(4);
     await untilCount(0);
   });
+
+  it("stay for a detached command, with its result", async () => {
+    const name = (await shop.run("service run -d --build tool cat /run/secrets/key")).stdout.trim();
+    assert.equal((await shop.run(`job logs -f --raw ${name}`)).stdout, "key\n");
+    assert.equal((await temporaryNames()).length, 4);
+  });
 });

@@ -3,7 +3,7 @@ import { runCommand } from "../../../src/base/command.ts";
 import { TestCluster } from "../../support/cluster/test-cluster.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
 import { upgradeStopped } from "../../support/released/change-version.ts";
-import { releasedBuild } from "../../support/released/released-build.ts";
+import { previousRelease, releasedBuild } from "../../support/released/released-build.ts";
 
 const idle = `image: skep-test, command: [sh, -c, "trap exit TERM; sleep 1000 & wait"], deploy: { update_config: { monitor: 100ms } }`;
 const inCi = { CI: "true" };
@@ -72,7 +72,7 @@ describe("the sources of variables", function () {
     );
     assert.match(
       await sourcesOf(owner),
-      /^DB=the imported \.env\nDEBUG=\.env of .*laptop\nLEVEL=defaults\.env in Git\nSKIP_LOGIN=\.env of .*laptop\n$/,
+      /^DB=the stored \.env\nDEBUG=the stored \.env\nLEVEL=defaults\.env in Git\nSKIP_LOGIN=the stored \.env\n$/,
     );
     await owner.skep("env unset DEBUG SKIP_LOGIN");
     assert.deepEqual(await environmentOf(owner), ["DB=live"]);
@@ -100,7 +100,7 @@ describe("the sources of variables", function () {
     // The job runs if the command replaces all that the rollback has changed.
     await app.skep("deploy");
     await app.skep("env set SIGNUPS=on");
-    await app.skep("rollback");
+    await app.skep("rollback --restore-values");
     await app.skep("env set SIGNUPS=all");
     assert.ok((await lastRun())?.Spec.ContainerSpec?.Env?.includes("SIGNUPS=all"));
   });
@@ -135,54 +135,56 @@ describe("the sources of variables", function () {
     assert.deepEqual(await environmentOf(app), ["DB=live", "SIGNUPS=off"]);
   });
 
-  it("fall back to the files of the last deploy when the store is cleared", async () => {
-    const app = await clone("cleared", compose("cleared"), "DB=first\n");
-    await app.skep("deploy");
-    app.write({ "production.env": "DB=second\nSIGNUPS=off\n" });
-    await app.skep("env import production.env --as .env");
-    await app.skep("deploy");
-    assert.deepEqual(await environmentOf(app), ["DB=second", "SIGNUPS=off"]);
-    assert.match(await app.skep("env unset --all"), /\.env of .* supplies DB again.*has SIGNUPS/s);
-    assert.deepEqual(await environmentOf(app), ["DB=first"]);
+  it("keep a key that `env set` has replaced against CI's shell", async () => {
+    const text = `name: leaked\nservices: { web: { ${idle}, environment: [DB] } }`;
+    const ci = await clone("leaked", text);
+    await ci.skep("deploy", 0, { ...inCi, DB: "leaked" });
+    await ci.skep("env set DB=fresh");
+    assert.match(await ci.skep("deploy", 0, { ...inCi, DB: "leaked" }), /Kept DB .*No changes/s);
+    assert.deepEqual(await environmentOf(ci), ["DB=fresh"]);
+  });
+
+  it("keep a key that a laptop has rotated through a rollback and CI's next deploy", async () => {
+    const version = (name: string) =>
+      compose("rotated").replace("image:", `hostname: ${name}, image:`);
+    const laptop = await clone("rotator", version("one"), "DB=leaked\n");
+    await laptop.skep("deploy", 0, { CI: "" });
+    laptop.write({ "compose.yaml": version("two"), ".env": "DB=fresh\n" });
+    assert.doesNotMatch(await laptop.skep("deploy --show-values", 0, { CI: "" }), /leaked|fresh/);
+    await laptop.skep("rollback --keep-variables");
+    assert.deepEqual(await environmentOf(laptop), ["DB=fresh"]);
+    await (await clone("fixer", version("three"))).skep("deploy", 0, inCi);
+    assert.deepEqual(await environmentOf(laptop), ["DB=fresh"]);
   });
 
   it("stay in place when the store is cleared and no deploy had the file", async () => {
     const owner = await clone("importer", compose("imported"), "DB=live\n");
     await owner.skep("env import .env");
     await (await clone("run3", compose("imported"))).skep("deploy", 0, inCi);
-    assert.match(
-      await owner.skep("env unset --all"),
-      /no deploy has recorded the values of \.env to fall back on/,
-    );
+    assert.match(await owner.skep("env unset --all"), /nothing else supplies the values of \.env/);
     await owner.skep("env set --no-deploy SIGNUPS=off");
     const ci = await clone("run5", compose("imported"));
     assert.match(await ci.skep("deploy", 1, inCi), /has no values for \.env/);
     assert.deepEqual(await environmentOf(owner), ["DB=live"]);
   });
 
-  it("need no question or restart for a stack that 0.7.0 has deployed", async () => {
-    await cluster.destroy();
-    cluster = await TestCluster.create({
-      managers: 1,
-      images: [{}],
-      build: await releasedBuild("0.7.0"),
+  for (const isImported of [true, false])
+    it(`need no question or restart after ${previousRelease}, ${isImported ? "with" : "without"} an import`, async () => {
+      await cluster.destroy();
+      const build = await releasedBuild(previousRelease);
+      cluster = await TestCluster.create({ managers: 1, images: [{}], build });
+      const composeText = compose("older", "schema 1").replace("refuse-all", "refuse");
+      const owner = await clone("older", composeText, "DB=live\nSIGNUPS=on\n");
+      if (isImported) await owner.skep("env import .env");
+      if (isImported) owner.write({ ".env": "DB=dev\nDEBUG=0\n" });
+      await owner.skep("deploy", 0, { CI: "" });
+      await owner.skep("env set SIGNUPS=off");
+      await upgradeStopped(cluster);
+      const ci = await clone("run4", composeText);
+      for (const project of [ci, owner, ci]) {
+        const output = await project.skep("deploy", 0, project === ci ? inCi : { CI: "" });
+        assert.match(output, /No changes/);
+        assert.doesNotMatch(output, /WARNING/);
+      }
     });
-    // 0.7.0 has no refuse-all.
-    const composeText = compose("older", "schema 1").replace("refuse-all", "refuse");
-    const owner = await clone("older", composeText, "DB=live\nSIGNUPS=on\n");
-    await owner.skep("env import .env");
-    owner.write({ ".env": "DB=dev\nDEBUG=0\n" });
-    await owner.skep("deploy");
-    await upgradeStopped(cluster);
-    const ci = await clone("run4", composeText);
-    for (const [project, shell] of [
-      [ci, inCi],
-      [owner, {}],
-      [ci, inCi],
-    ] as const) {
-      const output = await project.skep("deploy", 0, shell);
-      assert.match(output, /No changes/);
-      assert.doesNotMatch(output, /WARNING/);
-    }
-  });
 });

@@ -1,10 +1,8 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { skep, TestCluster } from "../../support/cluster/test-cluster.ts";
-import { binaries } from "../../support/cluster/test-daemon.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
 import { upgradeStopped } from "../../support/released/change-version.ts";
 import { releasedBuild } from "../../support/released/released-build.ts";
@@ -44,7 +42,7 @@ describe("the variables of a stack that 0.4.0 has deployed", function () {
 
   it("stay for a checkout without the env files", async () => {
     for (const name of [".env", "web.env"]) rmSync(join(shop.folder, name));
-    assert.match(await shop.skep("deploy"), /keeps its values of PW;.*of SIGNUPS;.*No changes/s);
+    assert.match(await shop.skep("deploy"), /Kept the stack's \.env.*web\.env.*No changes/s);
   });
 
   it("change without the folder and without a build", async () => {
@@ -65,7 +63,7 @@ describe("the variables of a stack that 0.4.0 has deployed", function () {
     ])
       texts.push(await shop.skep(line));
     assert.deepEqual(texts.join("\n").match(/.*hunter.*/g), null);
-    assert.equal(await shop.skep("env ls -q"), "PW\n");
+    assert.equal(await shop.skep("env ls -q"), "PW\nSIGNUPS\n");
   });
 
   it("return from the repository after a total loss", async () => {
@@ -120,16 +118,10 @@ describe("the variables that 0.5.0 has stored", function () {
     assert.match(await shop.skep("deploy"), /No changes/);
   });
 
-  it("stay at a rollback to a release of 0.5.0 if the user says so in a terminal", async () => {
+  it("stay at a rollback to a release of 0.5.0", async () => {
     shop.write({ "new.env": "PW=hunter2" });
     await shop.skep("env import new.env --as .env");
-    const line = `${binaries.skep} -H unix://${cluster.first.socket} rollback --to 1`;
-    const { stdout } = spawnSync("script", ["-qec", line, "/dev/null"], {
-      cwd: shop.folder,
-      input: "y\n",
-      timeout: 120_000,
-    });
-    assert.match(String(stdout), /Keep today's values\?.*is serving/s);
+    await shop.skep("rollback --to 1 --keep-variables");
     assert.match(await shop.skep("service exec shop_web env"), /web:hunter2@/);
   });
 });

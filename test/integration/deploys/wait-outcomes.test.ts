@@ -101,8 +101,8 @@ describe("the end of a changing command's wait", function () {
     it("is blocked by an update that no node can take, and its advice works", async () => {
       const output = await outputOf(1);
       assert.match(output, /no suitable node.*; add or activate a node that fits/);
-      assert.match(output, /is blocked.*run "skep service rollback picky_web"/);
-      assert.match(await typo.skep("service rollback picky_web"), /converged/);
+      assert.match(output, /is blocked.*run "skep service rollback picky_web --if-revision 2"/);
+      assert.match(await typo.skep("service rollback picky_web --if-revision 2"), /converged/);
     });
 
     it("is serving if the port opens then, although another was open before", async () => {

@@ -194,7 +194,7 @@ describe("the change guard", function () {
     const rename = "env set -p shop ALIAS=other.test";
     await isRefused(rename, /www.shop.test loses the route/);
     await warnsOnce(`${rename} --on-undo warn`, /www.shop.test loses the route/);
-    await isRefused("rollback shop", /loses the route/);
+    await isRefused("rollback shop --accept restore:shop", /loses the route/);
   });
 
   it("asks before a drain only if no other node takes the site", async () => {

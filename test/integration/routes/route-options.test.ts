@@ -145,7 +145,7 @@ describe("the options of routes", function () {
     assert.match(await project.skep("deploy web"), /staging.test -> shop_web \(in maintenance\)/);
     await client.until("https://staging.test/", 503, as("staff:new"));
     assert.equal(await statusOf("https://staging.test/", staff), 401);
-    await project.skep("stack rollback shop");
+    await project.skep("stack rollback shop --restore-values");
     await client.until("https://staging.test/", 503, staff);
     assert.deepEqual(await taskIds(), before);
     assert.doesNotMatch(JSON.stringify(await getJson(cluster.first, "/swarm/problems")), /shop/);
@@ -164,10 +164,10 @@ describe("the options of routes", function () {
         .replace("hsts=0", "hsts=1"),
     });
     await project.skep("deploy");
-    project.write({ "compose.yaml": compose });
+    project.write({ "compose.yaml": compose, "staff.txt": "staff:newer" });
     await project.skep("deploy");
-    await client.until("https://staging.test/", 200, as("staff:new"));
-    await project.skep("stack rollback shop");
+    await client.until("https://staging.test/", 200, as("staff:newer"));
+    await project.skep("stack rollback shop --restore-values");
     await client.until("https://staging.test/", 200, staff);
   });
 

@@ -40,7 +40,7 @@ describe("the revisions of a service, with Skep's and Docker's CLI", function ()
     await hasHistory(user, "1 completed");
   }
 
-  function hasHistory({ history }: User, want: string): Promise<unknown> {
+  function hasHistory({ history }: Operator, want: string): Promise<unknown> {
     return until(`the history is ${want}`, 90_000, async () => (await history()) === want, 300);
   }
 
@@ -76,8 +76,10 @@ describe("the revisions of a service, with Skep's and Docker's CLI", function ()
       await user.run("update -q --env-add VERSION=3 NAME", [1]);
       await user.run("rollback -q NAME", [1]);
       user.accept("two");
-      await hasHistory(user, "4 completed, 3 failed, 2 completed, 1 completed");
+      await hasHistory(user, "4 failed, 3 failed, 2 completed, 1 completed");
       await user.serves("2", 1);
+      await user.run("update -q NAME");
+      await hasHistory(user, "4 completed, 3 failed, 2 completed, 1 completed");
     }));
 
   it("heals a paused update when the dependency follows", () =>
@@ -90,17 +92,80 @@ describe("the revisions of a service, with Skep's and Docker's CLI", function ()
         [1],
       );
       user.accept("two");
-      await user.reaches("completed");
       await user.serves("2", 2);
+      await user.reaches("paused");
+      await user.command("service resume -q NAME", [0], "skep");
+      await hasHistory(user, "3 completed, 2 failed, 1 completed");
     }));
 
-  it("completes an abandoned rollback when the dependency goes back too", () =>
+  it("keeps the way back while a version with a wrong password waits for its dependency", () =>
+    withBothClients("waits", async (user) => {
+      await create(user, "--update-monitor 2s");
+      await user.run(
+        "update -q --env-add VERSION=2 --env-add PASSWORD=wrong --env-add WAITS=yes NAME",
+        [1],
+      );
+      await user.serves("1", 1);
+      user.accept("");
+      await until(
+        "the new version has run for twice its monitor period",
+        90_000,
+        async () => {
+          return (
+            /Running (?:[5-9]|\d\d) seconds/.test(await user.run("ps NAME")) &&
+            (await user.tasks("2")).length === 1
+          );
+        },
+        500,
+      );
+      user.accept("one");
+      await user.serves("1", 1);
+      assert.equal(await user.history(), "2 failed, 1 completed");
+      const status = await user.command("status", [0, 1], "skep");
+      const advice = new RegExp(
+        `service rollback waits-${user.client}_web --to 1 --if-revision 2`,
+      ).exec(status);
+      assert.ok(advice, status);
+      await user.command(advice[0], [0], "skep");
+      await hasHistory(user, "3 completed, 2 failed, 1 completed");
+    }));
+
+  it("does not roll back to the revision of a release that has failed in another service", async () => {
+    const user = operator(cluster.first, "skep", "undone_web");
+    const folder = tempFolder("undone");
+    const release = (web: string, worker: string, exitCodes: number[]) => {
+      const service = (VERSION: string, monitor: string) => ({
+        image: "skep-versioned",
+        environment: { VERSION },
+        deploy: { update_config: { monitor } },
+      });
+      const services = {
+        web: service(web, "1s"),
+        worker: service(worker, worker === "late" ? "10s" : "1s"),
+      };
+      writeFiles(folder, { "compose.yaml": JSON.stringify({ name: "undone", services }) });
+      return user.command(`deploy --resolve-image never -f ${folder}/compose.yaml`, exitCodes);
+    };
+    await release("1", "1", [0]);
+    await release("2", "late", [1]);
+    await hasHistory(user, "3 completed, 2 failed, 1 completed");
+    assert.match(await user.run("rollback -q NAME"), /already rolled back/);
+    await user.serves("1", 1);
+    assert.match(
+      await user.run("rollback -d --to 2 NAME"),
+      /revision 2 of service undone_web, from release 2, has failed/,
+    );
+  });
+
+  it("serves with the target of an abandoned rollback when the dependency goes back too", () =>
     withBothClients("back", async (user) => {
       await create(user);
       await rotate(user);
       await user.run("rollback -q NAME", [1]);
       await hasHistory(user, "4 completed, 3 failed, 2 completed, 1 completed");
       user.accept("one");
+      await user.serves("1", 1);
+      await user.run("rollback -q NAME");
       await user.reaches("rollback_completed");
       await user.serves("1", 1);
     }));

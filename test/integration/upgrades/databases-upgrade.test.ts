@@ -110,7 +110,7 @@ describe("databases that 0.6.0 has stored", function () {
     for (const line of ["scale NAME=0", "scale NAME=1", "update -q --force --env-add A=1 NAME"])
       await user.run(line);
     assert.equal(await directory(), "/data");
-    await user.run("update -q --env-add PGDATA=/scratch/other NAME");
+    await user.run("update -q --env-add PGDATA=/scratch/other --accept data:scratch NAME");
     assert.equal(await directory(), "/scratch/other");
     await user.run("rollback -q NAME");
     assert.equal(await directory(), "/data");

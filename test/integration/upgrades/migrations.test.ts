@@ -3,10 +3,12 @@ import { join } from "node:path";
 import fc from "fast-check";
 import type { ContainerSpecInput } from "../../../src/gen/skep/ContainerSpec.ts";
 import type { Service } from "../../../src/gen/skep/Service.ts";
-import * as returnToPrevious from "../../../src/manager/orchestrator/revisions/return-to-previous.ts";
+import { mayReturnToPrevious } from "../../../src/manager/orchestrator/revisions/recovery.ts";
+import { isPausedByFailure } from "../../../src/manager/orchestrator/update-status.ts";
 import * as database from "../../../src/model/database.ts";
 import * as reasons from "../../../src/model/reasons.ts";
 import * as revisions from "../../../src/model/specs/revisions.ts";
+import { awaitsFallback } from "../../../src/model/specs/spec-history.ts";
 import { migrateService } from "../../../src/store/migrations/migrate.ts";
 import { databases, others, specOf, volume } from "../../support/fakes/database-specs.ts";
 import { releasedBuild } from "../../support/released/released-build.ts";
@@ -36,7 +38,7 @@ const settings: ContainerSpecInput[] = [
   ),
 ];
 
-const today = { ...database, ...reasons, ...revisions, ...returnToPrevious };
+const today = { ...database, ...reasons, ...revisions, mayReturnToPrevious };
 type Readers = typeof today;
 
 /** What the functions of one version read from a service. */
@@ -77,7 +79,9 @@ describe("a converted service", function () {
       const [service, want] = [migrateService(stored), readingOf(released, stored)];
       assert.equal(readingOf(today, service), want);
       assert.equal(readingOf(released, service), want);
-      assert.equal(today.mayReturnToPrevious(service), released.mayReturnToPrevious(stored));
+      // Only in such a pause do the revisions take turns.
+      if (isPausedByFailure(service) && !awaitsFallback(service))
+        assert.equal(today.mayReturnToPrevious(service), released.mayReturnToPrevious(stored));
     });
     fc.assert(property, { numRuns: 2_000 });
   });

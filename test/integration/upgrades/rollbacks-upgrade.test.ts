@@ -66,9 +66,8 @@ describe("rollbacks of what 0.6.0 has stored", function () {
       await untilServing(cluster.first, name, "1", name === "paused" ? 4 : 3);
     });
 
-  it("guard a release's secret, and leave its database alone", async () => {
-    assert.match(await shop.skep("rollback", 1), /secret shop_key/);
-    assert.match(await shop.skep("rollback --keep-changes"), /keeps the image redis:2/);
+  it("keep a release's secret, and leave its database alone", async () => {
+    assert.match(await shop.skep("rollback"), /today's secret shop_key.*keeps the image redis:2/s);
     await untilServing(cluster.first, "shop_web", "1", 1);
     assert.match(await shop.skep("service exec shop_web cat /run/secrets/key"), /rotated/);
   });

@@ -9,7 +9,7 @@ import { drawIncident } from "./incidents/scenario.ts";
 import { drawOutage } from "./outages/scenario.ts";
 import { examples } from "./partial/examples.ts";
 import { drawPartialScenario } from "./partial/scenario.ts";
-import { drawSourcesScenario } from "./sources/scenario.ts";
+import { drawRotations } from "./rotations/scenario.ts";
 
 // Runs seeds, and prints each failure with the commands of its shortest form.
 
@@ -20,7 +20,7 @@ const { AnswersPlay } = await import("./answers/play.ts");
 const { IncidentPlay } = await import("./incidents/play.ts");
 const { OutagePlay } = await import("./outages/play.ts");
 const { PartialPlay } = await import("./partial/play.ts");
-const { SourcesPlay } = await import("./sources/play.ts");
+const { RotationsPlay } = await import("./rotations/play.ts");
 const { values } = parseArgs({
   options: {
     from: { type: "string", default: "1" },
@@ -30,7 +30,7 @@ const { values } = parseArgs({
     incidents: { type: "boolean" },
     outages: { type: "boolean" },
     partial: { type: "boolean" },
-    sources: { type: "boolean" },
+    rotations: { type: "boolean" },
     example: { type: "string" },
     story: { type: "boolean" },
     "no-shrink": { type: "boolean" },
@@ -59,7 +59,7 @@ async function runSeed(seed: number): Promise<boolean> {
   }
   if (values.answers) return runScenario(title, drawAnswersScenario(seed, length), AnswersPlay);
   if (values.partial) return runScenario(title, drawPartialScenario(seed, length), PartialPlay);
-  if (values.sources) return runScenario(title, drawSourcesScenario(seed, length), SourcesPlay);
+  if (values.rotations) return runScenario(title, drawRotations(seed, length), RotationsPlay);
   return runScenario(title, drawScenario(seed, length), Play);
 }
 

@@ -154,7 +154,9 @@ export class EditingUser {
 
   async #cancel(): Promise<void> {
     await sleep(this.#clock, randomInteger(this.#random, 0, 2_000));
-    await this.#ask("cancel", "", (control) => control.cancelRelease({ stack, user: "user" }));
+    await this.#ask("cancel", "", (control) =>
+      control.cancelRelease({ number: 0, stack, user: "user" }),
+    );
   }
 
   async #watch(hasCancelled = false): Promise<void> {

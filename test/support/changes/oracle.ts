@@ -11,7 +11,7 @@ import {
   type Values,
 } from "./project.ts";
 
-/** What the team has told `skep env`. */
+/** What `skep env` and the owner's deploys have stored. */
 export interface Stored {
   readonly set: Values;
   readonly imported: EnvFiles;
@@ -23,6 +23,7 @@ export interface Asked {
   readonly commit: Commit;
   /** The number of the last commit whose deploy has changed something. */
   readonly madeBy: number;
+  /** Those in Git. */
   readonly files: EnvFiles;
   readonly stored: Stored;
   /** What Docker's client has added, by "SERVICE label", "SERVICE variable" and "SERVICE mount". */
@@ -33,7 +34,7 @@ export interface Asked {
 export const noValue = "(unset)";
 
 /** The lines of an env file that count. */
-export function linesOf({ files, stored }: Asked, path: string): Values {
+function linesOf({ files, stored }: Asked, path: string): Values {
   const lines = Object.entries({ ...files[path], ...stored.imported[path] });
   return Object.fromEntries(
     lines.map(([name, value]) => [name, stored.removed.has(name) ? noValue : value]),

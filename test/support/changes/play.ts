@@ -73,12 +73,14 @@ export class Play {
       this.events.push("refusal");
       assert.match(
         output,
-        refusal ?? command.optionalRefusal ?? /has no variable/,
+        output.includes("restore:shop")
+          ? (command.optionalRefusal ?? /^$/)
+          : (refusal ?? command.optionalRefusal ?? /has no variable/),
         "a sound command fails",
       );
       assert.deepEqual([after.services, after.production], [before.services, before.production]);
       if (!other) assert.match(dryRun.output, /would be refused|has no variable/);
-      if (!output.includes("by hand") || output.includes("newer commit")) return;
+      if (!output.includes("by hand") || /newer commit|restore:shop/.test(output)) return;
       return await this.#run(action, {
         user: command.user,
         line: `${command.line} --on-undo warn`,

@@ -10,7 +10,7 @@ export type Action =
   | { readonly kind: "deploy"; readonly user: User; readonly pulls: boolean }
   | { readonly kind: "edit" | "import"; readonly path: string; readonly name?: string }
   | { readonly kind: "set" | "unset"; readonly name: string }
-  | { readonly kind: "rollback"; readonly back: number; readonly keeps: boolean }
+  | { readonly kind: "rollback"; readonly back: number; readonly restores: boolean }
   | {
       readonly kind: "docker";
       readonly service: string;
@@ -83,7 +83,7 @@ function drawAction(random: Random, { services, files }: Project): Action {
     { kind: "set", name },
     { kind: "set", name },
     { kind: "unset", name },
-    { kind: "rollback", back: pick(1, 2, 3), keeps: pick(true, false) },
+    { kind: "rollback", back: pick(1, 2, 3), restores: pick(false, true) },
     {
       kind: "docker",
       service: pick("web", "db"),

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { writeFiles } from "../folders.ts";
 import type { Ground } from "./ground.ts";
 import type { Seen } from "./observe.ts";
-import { type Asked, linesOf, noValue, type Stored } from "./oracle.ts";
+import { type Asked, noValue, type Stored } from "./oracle.ts";
 import {
   type Commit,
   type EnvFiles,
@@ -12,6 +12,7 @@ import {
   privateFiles,
   tool,
   trackedFile,
+  type Values,
 } from "./project.ts";
 import type { Action, User } from "./steps.ts";
 
@@ -36,9 +37,11 @@ export class Team {
   readonly #history = new Map<number, { asked: Asked; seen: Seen }>();
   readonly #ground: Ground;
   readonly #project: Project;
-  readonly #stored: Stored = { set: {}, imported: {}, removed: new Set() };
+  #stored: Stored = { set: {}, imported: {}, removed: new Set() };
   readonly #everSet = new Set<string>();
   readonly #ownersFiles: EnvFiles;
+  /** The owner's lines as they were last deployed or imported. */
+  readonly #sentFiles: EnvFiles = {};
   readonly #checkouts = new Map<User, Commit>();
   #head: Commit;
   #count = 0;
@@ -109,7 +112,7 @@ export class Team {
       case "unset":
         return this.#unset(action.name);
       case "rollback":
-        return this.#rollback(action.back, action.keeps);
+        return this.#rollback(action.back, action.restores);
       case "docker":
         return undefined;
     }
@@ -155,23 +158,46 @@ export class Team {
         return Object.keys(this.asked.byHand).length > 0 ? /changed by hand/ : undefined;
       },
       apply: (output) => {
-        const files = {
-          ...this.asked.files,
-          ...(user === "owner" && this.#ownersFiles),
-          [trackedFile]: commit.defaults,
-        };
+        if (user === "owner") this.#storeEdits(flags.includes("--profile"), output);
         const isNew = !output.includes("No changes");
         const number = Math.max(commit.number, isNew ? 0 : this.asked.commit.number);
         this.asked = structuredClone({
           commit: { ...commit, number },
           madeBy: isNew ? commit.number : this.asked.madeBy,
-          files,
+          files: { [trackedFile]: commit.defaults },
           stored: this.#stored,
           byHand: {},
         });
-        for (const path of Object.keys(files)) this.asked.files[path] = linesOf(this.asked, path);
       },
     };
+  }
+
+  // A deploy stores the changed lines that the project uses. A line that is new to the store may be kept out.
+  #storeEdits(withTool: boolean, output: string): void {
+    const shapes = Object.entries(this.#project.services);
+    const read = shapes.flatMap(([name, { envFiles }]) =>
+      withTool || name !== tool ? envFiles : [],
+    );
+    const used = shapes.flatMap(([, { uses, mounts, networks }]) => [
+      ...uses,
+      ...mounts,
+      ...networks,
+    ]);
+    if (used.includes("URL") && this.#ownersFiles[".env"]?.["URL"]) used.push("PW1");
+    for (const [path, lines] of Object.entries(this.#ownersFiles)) {
+      const sent = this.#sentFiles[path] ?? {};
+      this.#sentFiles[path] = sent;
+      for (const [name, value] of Object.entries(lines)) {
+        const isRead = read.includes(path) || (path === ".env" && used.includes(name));
+        if (!isRead || sent[name] === value) continue;
+        if (new RegExp(`^Kept .*\\b${name}\\b.*'s ${path} `, "m").test(output)) {
+          this.#stored.imported[path] = { [name]: noValue, ...this.#stored.imported[path] };
+          continue;
+        }
+        storeLine(this.#stored, path, name, value);
+        sent[name] = value;
+      }
+    }
   }
 
   // After a rollback the release has other variables than those that are stored, and a command changes both.
@@ -196,44 +222,28 @@ export class Team {
 
   #unset(name: string): Command {
     const fromFiles = this.#everSet.has(name) && !(name in this.#stored.set);
-    let isRemoval: boolean | undefined;
-    return this.#env(
-      "colleague",
-      `unset -p shop ${name}${fromFiles ? " --from-files" : ""}`,
-      (stored, output) => {
-        const files = [
-          ...Object.values(stored.imported),
-          ...Object.values(this.asked.files),
-        ].filter((lines) => name in lines);
-        const overrides = name in stored.set && files.every((lines) => lines[name] !== noValue);
-        isRemoval ??= fromFiles || !(overrides || output.includes("has its value of"));
-        delete stored.set[name];
-        stored.removed.delete(name);
-        if (!isRemoval) return;
-        stored.removed.add(name);
-        for (const lines of files) lines[name] = noValue;
-      },
-    );
+    const line = `unset -p shop ${name}${fromFiles ? " --from-files" : ""}`;
+    return this.#env("colleague", line, ({ set, imported, removed }) => {
+      delete set[name];
+      if (fromFiles) removed.add(name);
+      for (const lines of Object.values(imported)) if (name in lines) lines[name] = noValue;
+    });
   }
 
   #import(path: string, edited: string | undefined): Command {
     this.#edit(path, edited);
     const lines = { ...this.#ownersFiles[path] };
     const line = `import ${this.#fileFlag("owner")} ${join(this.#ground.folderOf("owner"), path)}`;
-    return this.#env("owner", line, ({ set, imported, removed }, output) => {
-      imported[path] = { ...lines };
-      for (const name of Object.keys(lines)) {
-        const override = output.includes(`${name} keeps the value`)
-          ? this.#stored.set[name]
-          : undefined;
-        if (override === undefined) delete set[name];
-        else set[name] = override;
-        removed.delete(name);
+    return this.#env("owner", line, (stored, output) => {
+      this.#sentFiles[path] = { ...lines };
+      for (const [name, value] of Object.entries(lines)) {
+        if (!output.includes(`${name} keeps the value`)) storeLine(stored, path, name, value);
+        else stored.imported[path] = { ...stored.imported[path], [name]: value };
       }
     });
   }
 
-  #rollback(back: number, keeps: boolean): Command | undefined {
+  #rollback(back: number, restores: boolean): Command | undefined {
     const [number, release] = [...this.#history].at(-1 - back) ?? [];
     if (release === undefined) return undefined;
     const [byHand, restored] = [Object.entries(this.asked.byHand), release.asked.byHand];
@@ -243,19 +253,46 @@ export class Team {
     );
     return {
       user: "colleague",
-      line: `rollback shop --to ${number}${keeps ? " --keep-variables" : ""}`,
+      line: `rollback shop --to ${number}${restores ? " --restore-values" : ""}`,
       earlier: release.seen,
       refusal: () => (undoes ? /changed by hand/ : undefined),
       // A variable may change the same list of mounts.
-      ...(byHand.length > 0 && { optionalRefusal: /changed by hand/ }),
-      apply: (output) => {
-        // Without the flag, older values may return only with a warning.
-        const isOlder = !keeps && output.includes("get the values of release");
-        this.asked = structuredClone({
-          ...release.asked,
-          ...(!isOlder && { stored: this.#stored }),
-        });
+      optionalRefusal: byHand.length > 0 ? /changed by hand|restore:shop/ : /restore:shop/,
+      apply: () => {
+        if (restores) this.#stored = structuredClone(release.asked.stored);
+        const stored = withRemoved(this.#stored, release.asked);
+        this.asked = structuredClone({ ...release.asked, stored });
       },
     };
   }
+}
+
+// A new line ends an override, whose value the other stored files keep.
+function storeLine(
+  { set, imported, removed }: Stored,
+  path: string,
+  name: string,
+  value: string,
+): void {
+  for (const lines of Object.values(imported))
+    if (name in lines && lines[name] !== noValue) lines[name] = set[name] ?? lines[name] ?? noValue;
+  imported[path] = { ...imported[path], [name]: value };
+  delete set[name];
+  removed.delete(name);
+}
+
+// Today's values, and those of an earlier release that have been removed since, unless Git has one.
+function withRemoved(today: Stored, { stored: earlier, files }: Asked): Stored {
+  const result = structuredClone(today);
+  const defining = [today.set, ...Object.values(today.imported)];
+  const isRemoved = (name: string) =>
+    (today.removed.has(name) || !(name in (files[trackedFile] ?? {}))) &&
+    defining.every((lines) => (lines[name] ?? noValue) === noValue);
+  const removedOf = (values: Values) =>
+    Object.fromEntries(Object.entries(values).filter(([name]) => isRemoved(name)));
+  Object.assign(result.set, removedOf(earlier.set));
+  for (const [path, lines] of Object.entries(earlier.imported))
+    result.imported[path] = { ...result.imported[path], ...removedOf(lines) };
+  for (const name of today.removed) if (!earlier.removed.has(name)) result.removed.delete(name);
+  return result;
 }

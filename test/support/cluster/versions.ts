@@ -6,7 +6,8 @@ import type { TestDaemon } from "./test-daemon.ts";
 /**
  * A server whose behaviour follows $VERSION. "bad…" exits at once, and "late" after 4 s. With a volume at /data, a
  * version refuses the files of a later one. With a folder at /dependency, it runs only while the file "password" there
- * has its $PASSWORD. It fails while the file $FAULT is not empty. With $PERIODIC, it exits with 0.
+ * has its $PASSWORD; with $WAITS, also while that file is empty. It fails while the file $FAULT is not empty. With
+ * $PERIODIC, it exits with 0.
  */
 export const versionedImage: TestImageOptions = {
   tag: "skep-versioned",
@@ -21,7 +22,7 @@ fi
 [ ! -s "$FAULT" ] || exit 1
 [ -z "$PERIODIC" ] || exit 0
 while [ -d /dependency ]; do
-  [ "$(cat /dependency/password)" = "$PASSWORD" ] || exit 1
+  case "$WAITS:$(cat /dependency/password)" in *:"$PASSWORD"|yes:) ;; *) exit 1;; esac
   sleep 1 & wait
 done
 sleep 100000 & wait

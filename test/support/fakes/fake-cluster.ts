@@ -1,3 +1,4 @@
+import { must } from "../../../src/base/assert.ts";
 import { BoundedQueue } from "../../../src/base/async/bounded-queue.ts";
 import type { Clock } from "../../../src/base/clock.ts";
 import { ClusterError } from "../../../src/base/errors.ts";
@@ -17,6 +18,12 @@ import type { Version, VersionInput } from "../../../src/gen/skep/Version.ts";
 import type { WatchMessage } from "../../../src/gen/skep/WatchMessage.ts";
 import { nextUpdateStatus } from "../../../src/manager/control/pause-update.ts";
 import { withEncryption } from "../../../src/model/networks/encrypted-network.ts";
+import {
+  currentRunOf,
+  runNameOf,
+  withCancelledRun,
+  withNewRun,
+} from "../../../src/model/runs/run-history.ts";
 import { desiredReplicas } from "../../../src/model/service-mode.ts";
 import { revisionHistoryOf, revisionsWithSpecs } from "../../../src/model/specs/revisions.ts";
 import { toTimestamp } from "../../../src/model/time.ts";
@@ -165,6 +172,21 @@ export class FakeCluster implements ClusterApi {
   };
   readonly rebalanceService: ClusterApi["rebalanceService"] = async ({ ref }) => {
     find("service", this.services, ref);
+    return {};
+  };
+  readonly triggerRun: ClusterApi["triggerRun"] = async ({ ref }) => {
+    const service = withNewRun(find("service", this.services, ref), {
+      nowMs: 0,
+      cause: "RUN_BY_USER",
+    });
+    this.services.set(service.id, service);
+    return { name: runNameOf(service, must(currentRunOf(service), "the run")), warnings: [] };
+  };
+  readonly startDetachedRun: ClusterApi["startDetachedRun"] = () =>
+    Promise.reject(new ClusterError("FAILED_PRECONDITION", "this cluster runs no tasks"));
+  readonly cancelRun: ClusterApi["cancelRun"] = async ({ ref }) => {
+    const service = find("service", this.services, ref);
+    this.services.set(service.id, withCancelledRun(service, "a user cancelled it"));
     return {};
   };
   readonly listServiceCounts: ClusterApi["listServiceCounts"] = async ({ serviceIds }) => ({

@@ -85,6 +85,15 @@ export class ToyCluster implements ActionStore {
     return this.tasks.filter((task) => shouldRun(task) && observedState(task) === "RUNNING");
   }
 
+  all<T extends TableName>(table: T): IterableIterator<ObjectOf[T]> {
+    return this.#tables[table].values();
+  }
+
+  /** Nothing in this cluster is found by its name. */
+  byName(): undefined {
+    return undefined;
+  }
+
   setNode(node: Node): void {
     this.#tables.node.set(node.id, node);
   }

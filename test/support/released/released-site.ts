@@ -85,7 +85,7 @@ export async function checkSite(manager: TestDaemon, rootFile: string): Promise<
     "2:serving\n1:deployed\n",
   );
   assert.match(await deploySite(manager, "two"), /^No changes/m);
-  await run("stack rollback site");
+  await run("stack rollback site --restore-values");
   await untilServed(manager, rootFile, "one");
   await run("volume restore site_notes");
   await untilNotes(manager, "moved\nsaved\n");

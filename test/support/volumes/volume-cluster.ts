@@ -88,7 +88,11 @@ export class VolumeCluster {
     const request = { spec, rollback: false, registryAuthFrom: "" };
     const { warnings } = await (old === undefined
       ? this.control.createService({ spec })
-      : this.control.updateService({ ...request, serviceId: old.id, version: old.specVersion }));
+      : this.control.updateService({
+          ...request,
+          serviceId: old.id,
+          version: old.meta?.version ?? null,
+        }));
     await this.settle();
     return warnings;
   }

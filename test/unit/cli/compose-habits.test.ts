@@ -53,7 +53,7 @@ const inProject: readonly Row[] = [
   ["deploy --wait --scale=web=2", 125, /always waits.*`skep scale /s],
   ["events --json", 125, /--format json/],
   ["events web", 1, /--filter service=shop_web`/],
-  ["exec -d web sh", 125, /background/],
+  ["exec -d web sh", 125, /service run -d/],
   ["service run --service-ports web sh", 125, /service forward/],
   ["stop -t 1", 125, /stop_grace_period/],
   ["exec --index 2 web sh", 125, /web\.2/],

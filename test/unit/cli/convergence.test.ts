@@ -220,6 +220,11 @@ describe("waiting for a service", () => {
     const get = async (path: string): Promise<unknown> => {
       if (path === "/nodes") return nodes;
       if (path === "/tasks") return tasks[Math.min(look - 1, tasks.length - 1)];
+      if (path.endsWith("/revisions"))
+        return [
+          { Number: 2, IsCurrent: true, Cause: "update", Outcome: "failed" },
+          { Number: 1, IsTarget: true },
+        ];
       look += 1;
       return aService(two, states[Math.min(look - 1, states.length - 1)]);
     };
@@ -270,7 +275,7 @@ describe("waiting for a service", () => {
     {
       name: "a paused update",
       status: { State: "paused", Message: "update paused due to failure" },
-      want: /service update paused: update paused due to failure/,
+      want: /service update paused: update paused due to failure; .*resume \S+ --if-revision 2`; .*--to 1 /,
     },
     {
       name: "a paused rollback",

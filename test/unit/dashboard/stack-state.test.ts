@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { concernsStack, nextRunMs, stackHealth } from "../../../src/dashboard/stack/stack-state.ts";
+import { concernsStack, stackHealth } from "../../../src/dashboard/stack/stack-state.ts";
 import { wireService, wireTask } from "../../support/console/wire-objects.ts";
 
 describe("a stack in the console", () => {
@@ -26,14 +26,4 @@ describe("a stack in the console", () => {
       assert.equal(concerns({ Stack, Object: kind, ObjectID }), want);
     });
   }
-
-  it("has a job's next run in the job's zone, unless it is stopped or cannot be read", () => {
-    const next = (zone: string, Stopped = false) => {
-      const job = { ...wireService(), Stopped };
-      job.Spec.Labels = { "skep.schedule": "30 3 * * *", "skep.schedule.timezone": zone };
-      return nextRunMs(job, Date.parse("2026-07-01T12:00Z"));
-    };
-    assert.equal(next("Europe/Berlin"), Date.parse("2026-07-02T01:30Z"));
-    assert.deepEqual([next("UTC", true), next("Nowhere")], [undefined, undefined]);
-  });
 });

@@ -1,12 +1,12 @@
 import type { Entry } from "../../../src/api/syntax/project-files/archive.ts";
 import type { ReleaseJson } from "../../../src/api/wire/release.ts";
 import type { Checkout } from "../../../src/project/checkout/checkout.ts";
+import { privateContents } from "../../../src/project/checkout/private-contents.ts";
 import type { StackFile } from "../../../src/project/schema/stack-model.ts";
 import type { Finding } from "../../../src/project/undo-checks/finding.ts";
 import {
   buildEntryFindings,
   privateEntryFindings,
-  privateObjectFindings,
 } from "../../../src/project/undo-checks/private-files.ts";
 import { partOf, table } from "../../support/tables.ts";
 import { anEntry } from "./folders/sample-folders.ts";
@@ -61,7 +61,7 @@ table(
     "joins its sender's folder": [[of("ann", "keys/y"), [of("ann", "keys/x")]], ""],
     "replaces a colleague's in that folder": [
       [of("ann", "keys/y"), [of("ann", "keys/x"), of("bob", "keys/y")]],
-      "notice",
+      "values:a/keys",
     ],
     "gives way to a tracked one": [[anEntry("x"), [of("bob", "x")]], "notice"],
     "is the output of a build": [[of("ann", "dist/x"), [of("bob", "dist/x")]], ""],
@@ -86,22 +86,18 @@ table(
 const key = { file: "/p/a.key", data: Buffer.from("x") };
 
 table(
-  "a secret's file",
-  ([object, by, name]: [StackFile, string, string?]) =>
-    namesOf(
-      privateObjectFindings(
-        deployAfter(by, name),
-        partOf({ secrets: { key: object }, configs: {} }),
-      ),
-    ),
+  "the private content of a secret",
+  (object: StackFile) =>
+    privateContents("s", { secrets: { key: object }, configs: {} }, deployAfter("bob").checkout, {
+      SHELL_KEY: "x",
+      REPLACED: "y",
+    }).map(({ Name, Path }) => `${Name}=${Path}`),
   {
-    "replaces a colleague's": [[key, "bob"], "values:a.key"],
-    "does so from outside of the repository": [[{ ...key, file: "/a" }, "bob"], "values:../a"],
-    "is new to a shared stack": [[{ ...key, name: "new" }, "bob"], "values:a.key"],
-    "is new to the only checkout's stack": [[{ ...key, name: "new" }, "ann"], ""],
-    "is tracked": [[{ ...key, file: "/p/a" }, "bob"], ""],
-    "comes from its sender": [[key, "ann"], ""],
-    "comes from another job of CI": [[key, "CI:/1", "CI:/2"], ""],
-    "is missing": [[{ file: key.file }, "bob"], ""],
+    "is an ignored file": [key, ["s_key=a.key"]],
+    "is a file outside of the repository": [{ ...key, file: "/a" }, ["s_key=../a"]],
+    "is no tracked file": [{ ...key, file: "/p/a" }, []],
+    "is no missing file": [{ file: key.file }, []],
+    "is a variable of the shell": [{ environment: "SHELL_KEY", data: key.data }, ["s_key="]],
+    "is no stored variable": [{ environment: "REPLACED", data: key.data }, []],
   },
 );

@@ -63,7 +63,7 @@ export type UpdateReasonKind =
   | "bad-answers"
   /** A rollback could not start its tasks, so the service returns to the version that ran. */
   | "rollback-failed"
-  /** A failure had paused the update, and all tasks have recovered since. */
+  /** A failure had paused the restart of a completed revision, and all tasks have recovered since. */
   | "healed";
 
 /** A machine-readable error reason, for cases that clients handle and the status code does not distinguish. */

@@ -5,6 +5,8 @@ export const variablesMax = 1_000;
 const valueBytesMax = 64 * 1024;
 /** Bounded because a service may receive all variables, and every release stores a copy. */
 const totalBytesMax = 256 * 1024;
+/** Of the JSON of all sources of a stack. */
+export const sourcesLengthMax = 256 * 1024;
 const filesMax = 100;
 const textBytesMax = 1024 * 1024;
 

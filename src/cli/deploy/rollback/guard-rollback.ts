@@ -1,8 +1,16 @@
 import { accepts, findingName } from "../../../api/syntax/findings.ts";
-import { field } from "../../../base/json-field.ts";
+import type {
+  ManualChangeJson,
+  ReleaseCreatedJson,
+  ReleaseJson,
+} from "../../../api/wire/release.ts";
+import { withFieldsOf } from "../../../project/undo-checks/copy-fields.ts";
 import { flagsText } from "../../../project/undo-checks/finding.ts";
-import type { Loss } from "../../../project/undo-checks/rollback-losses.ts";
-import { rollbackLosses, specsRetaining } from "../../../project/undo-checks/rollback-losses.ts";
+import {
+  manualChangesSinceDeploy,
+  undoneChanges,
+  undoneText,
+} from "../../../project/undo-checks/manual-changes.ts";
 import { chooseAction } from "../../guard/choose-action.ts";
 import { fetchOnUndoSetting, onUndoSettingOf } from "../../guard/deployed-setting.ts";
 import { choose, mayAsk } from "../../input/confirm.ts";
@@ -10,7 +18,7 @@ import type { RollbackPlan, RollbackRun } from "./rollback-run.ts";
 import { dryRunRollback, withNetworkNames } from "./rollback-run.ts";
 
 /**
- * Reports the secret rotations and manual changes that a rollback would undo. Resolves with a plan that preserves those
+ * Reports the manual changes that a rollback would undo. Resolves with a plan that preserves those
  * the user chooses to keep. Throws if the on-undo setting or the user refuses to lose the rest.
  */
 export async function guardRollback(
@@ -18,11 +26,9 @@ export async function guardRollback(
   initialPlan: RollbackPlan,
 ): Promise<RollbackPlan> {
   const { session, flags } = run;
-  const plan = await replanToPreserve(run, initialPlan, ({ isRotation }) =>
-    Boolean(flags.keepChanges || (flags.keepVariables && isRotation)),
-  );
-  const losses = lossesOf(run, plan);
-  const lines = losses.map(({ text }) => text);
+  const plan = flags.keepChanges ? await replanToPreserve(run, initialPlan) : initialPlan;
+  const losses = lossesOf(run.releases, plan.dryRun);
+  const lines = losses.map(lossText);
   const names = losses
     .map(({ Name }) => findingName("undo", Name))
     .filter((name) => !flags.accept?.some((answer) => accepts(answer, name)));
@@ -58,26 +64,31 @@ export async function guardRollback(
   return await guardRollback({ ...run, flags: { ...flags, keepChanges: true } }, plan);
 }
 
-// The changes that the plan would undo. Secrets in the request are rendered from current variables, so they can only
-// lose a manual rotation.
-function lossesOf({ releases }: RollbackRun, { dryRun, request }: RollbackPlan): Loss[] {
-  const requestSecrets = request.Secrets?.map((secret) => field(secret, "Name")) ?? [];
-  return (dryRun.Unchanged ? [] : rollbackLosses(releases, dryRun.Release)).filter(
-    ({ Kind, Name, isByHand }) => isByHand || Kind !== "secret" || !requestSecrets.includes(Name),
-  );
+/** The manual changes that the dry run of a rollback would undo. `releases` are sorted newest first. */
+export function lossesOf(
+  releases: readonly ReleaseJson[],
+  { Release, Unchanged }: ReleaseCreatedJson,
+): ManualChangeJson[] {
+  // The leader keeps secrets, unless the user has asked for the earlier ones.
+  const changes = manualChangesSinceDeploy(releases).filter(({ Kind }) => Kind !== "secret");
+  return Unchanged ? [] : undoneChanges(changes, Release);
 }
 
-async function replanToPreserve(
-  run: RollbackRun,
-  plan: RollbackPlan,
-  shouldPreserve: (loss: Loss) => boolean,
-): Promise<RollbackPlan> {
-  const losses = lossesOf(run, plan).filter(shouldPreserve);
+export function lossText(change: ManualChangeJson): string {
+  return `this rollback ${undoneText(change)}`;
+}
+
+async function replanToPreserve(run: RollbackRun, plan: RollbackPlan): Promise<RollbackPlan> {
+  const losses = lossesOf(run.releases, plan.dryRun).filter(({ Kind }) => Kind === "service");
   if (losses.length === 0) return plan;
   const { Services = [], Rollback } = plan.request;
   const { Release } = plan.dryRun;
-  const specs = specsRetaining(losses, Release);
-  const namesOf = (kind: string) => losses.flatMap(({ Kind, Name }) => (Kind === kind ? Name : []));
+  const specs = Release.Services.flatMap(({ Name, Spec, PreviousSpec }) => {
+    const fields = losses.flatMap((loss) => (loss.Name === Name ? loss.Fields : []));
+    return Spec && PreviousSpec && fields.length > 0
+      ? withFieldsOf(Spec, PreviousSpec, fields)
+      : [];
+  });
   return await dryRunRollback(run, plan.to, {
     ...plan.request,
     Services: [
@@ -88,9 +99,8 @@ async function replanToPreserve(
     Untouched: losses.flatMap(({ Name, Fields }) => (Fields.includes("removed") ? Name : [])),
     Rollback: {
       ...Rollback,
-      KeepSecrets: [...(Rollback?.KeepSecrets ?? []), ...namesOf("secret")],
-      KeepConfigs: namesOf("config"),
-      KeepChanges: run.flags.keepChanges ?? false,
+      Values: run.flags.restoreValues ? "restore" : "keep",
+      KeepChanges: true,
     },
   });
 }

@@ -1,10 +1,10 @@
 import type { ReleaseJson } from "../../../api/wire/release.ts";
 import { manualChangesSinceDeploy } from "../../../project/undo-checks/manual-changes.ts";
 import { changesText } from "../release-texts.ts";
-import { chooseValues } from "./choose-values.ts";
 import { guardRollback } from "./guard-rollback.ts";
 import type { RollbackPlan, RollbackRun } from "./rollback-run.ts";
 import { dryRunRollback } from "./rollback-run.ts";
+import { renderTodaysValues } from "./todays-values.ts";
 
 /**
  * Chooses the target release and which current settings to preserve. Without `--to`, skips releases that would change
@@ -61,19 +61,19 @@ export function releaseBefore(
 }
 
 async function planFor(run: RollbackRun, to: number) {
-  const { session, values, flags, releases } = run;
-  const basePlan = await dryRunRollback(run, to, {
+  const { session, stack, values, flags, releases } = run;
+  const keeps = flags.keepVariables || flags.keepChanges;
+  const Values = flags.restoreValues ? "restore" : keeps ? "keep" : "auto";
+  const request = {
     Prune: flags.prune ? "all" : "released",
     Revision: values?.Revision,
-    ...(flags.allowDowngrade && { Rollback: { AllowDowngrade: true } }),
-  });
+    Rollback: { Values, ...(flags.allowDowngrade && { AllowDowngrade: true }) },
+  } as const;
+  const basePlan = await dryRunRollback(run, to, request);
   const { Release, SkipsDowngrade } = basePlan.dryRun;
-  const content = values?.Revision
-    ? await chooseValues(session, basePlan.dryRun, values, flags)
-    : undefined;
-  const withValues = content
-    ? await dryRunRollback(run, to, { ...basePlan.request, ...content })
-    : basePlan;
+  const content =
+    values && Values !== "restore" && (await renderTodaysValues(session, stack, to, request));
+  const withValues = content ? await dryRunRollback(run, to, { ...request, ...content }) : basePlan;
   const plan = await guardRollback(run, withValues);
   // The request now pins the databases' current images, so the leader no longer warns about them. Print the first dry
   // run's warnings.

@@ -14,6 +14,7 @@ import type { ReleaseFlags } from "../submit.ts";
 export interface RollbackFlags extends ReleaseFlags, ProjectFlags {
   readonly to?: string;
   readonly cancel?: string;
+  readonly restoreValues?: boolean;
   readonly keepVariables?: boolean;
   readonly keepChanges?: boolean;
   readonly allowDowngrade?: boolean;

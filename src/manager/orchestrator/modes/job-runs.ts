@@ -1,10 +1,11 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { jobTimeoutMs, timeoutCause } from "../../../model/job-timeout.ts";
+import { cancellationOf } from "../../../model/runs/last-run.ts";
 import { isGlobalJob } from "../../../model/service-mode.ts";
 import { timestampMs } from "../../../model/time.ts";
 import type { Action } from "../actions.ts";
-import { createdAtMs, isComplete, isLive, shouldRun } from "../task-queries.ts";
+import { createdAtMs, isComplete, isLive, isUnassigned, shouldRun } from "../task-queries.ts";
 import { splitByIteration } from "./replicated-job.ts";
 
 /** When the job's current run started; undefined if no run is in progress. */
@@ -41,6 +42,25 @@ export function failTimedOutRun(job: Service, tasks: Iterable<Task>, limitMs: nu
       // Use SHUTDOWN even for unassigned tasks, so that they remain to show why the run failed.
       { kind: "setDesired", taskId: task.id, desired: "SHUTDOWN" },
     );
+  }
+  return actions;
+}
+
+/** Stops the tasks of a cancelled run. They get no replacement. */
+export function stopCancelledRun(service: Service, tasks: Iterable<Task>): Action[] {
+  const { current, actions } = splitByIteration(service, tasks);
+  const err = cancellationOf(service);
+  for (const task of current.filter((one) => shouldRun(one) && !isComplete(one))) {
+    // A task without a node remains too, so that clients see that the run has ended.
+    if (isUnassigned(task))
+      actions.push({
+        kind: "setObserved",
+        taskId: task.id,
+        state: "REJECTED",
+        message: "cancelled",
+        err,
+      });
+    actions.push({ kind: "setDesired", taskId: task.id, desired: "SHUTDOWN" });
   }
   return actions;
 }

@@ -1,6 +1,7 @@
 import { groupBy } from "../../../base/lists.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
+import { specOfRun } from "../../../model/runs/last-run.ts";
 import { desiredReplicas } from "../../../model/service-mode.ts";
 import type { Action } from "../actions.ts";
 import { createTask, type DecisionContext, jobIterationOf } from "../new-task.ts";
@@ -45,9 +46,9 @@ export function reconcileReplicatedJob(
  * The number of completions that the current run needs. `startedAs` holds the settings with which a scheduled run
  * started, so an increase only applies to the next run.
  */
-export function completionsOf({ spec, jobStatus }: Service): number {
-  const desired = spec?.replicatedJob?.totalCompletions ?? 0;
-  return Math.min(desired, jobStatus?.startedAs?.totalCompletions ?? desired);
+export function completionsOf(job: Service): number {
+  const desired = specOfRun(job)?.replicatedJob?.totalCompletions ?? 0;
+  return Math.min(desired, job.jobStatus?.startedAs?.totalCompletions ?? desired);
 }
 
 /** Returns the tasks of the current iteration, and actions that remove all others. */

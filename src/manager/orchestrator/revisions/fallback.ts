@@ -1,7 +1,7 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import { updateReasonOf, updateState } from "../../../model/reasons.ts";
 import { rollbackSettings } from "../../../model/rollback-settings.ts";
-import { awaitsFallback, specHistoryOf } from "../../../model/specs/spec-history.ts";
+import { specHistoryOf } from "../../../model/specs/spec-history.ts";
 import { atLeast } from "../../../model/task-state.ts";
 import { toTimestamp } from "../../../model/time.ts";
 import type { Action } from "../actions.ts";
@@ -16,7 +16,6 @@ const retryWaitMs = 15_000;
 
 /** Undoes a paused rollback whose spec cannot start, returning to the fallback: the spec that ran before it. */
 export function planFallback(service: Service, slots: readonly Slot[], nowMs: number): Action[] {
-  if (!awaitsFallback(service)) return [];
   const target = { serviceId: service.id, specVersion: specVersionOf(service) };
   const healthOf = slotHealthOf(service, nowMs);
   // Once a task of the restored spec has run long enough to be proven, the fallback is no longer needed.

@@ -79,13 +79,18 @@ export function nextHistory(
   const restored = isRollback ? findRestored(replaced, spec, write.restores) : undefined;
   const stable = replaced.findLast(({ outcome }) => outcome === "REVISION_COMPLETED");
   const hasProvenTasks = current.outcome === "REVISION_COMPLETED" && replacesNoTask(service, spec);
+  // Nobody has asked for the revision that an abandoned rollback brings back, so a failed one stays failed.
+  const unproven =
+    cause === "CAUSE_ABANDONED_ROLLBACK" && restored?.outcome === "REVISION_FAILED"
+      ? restored.outcome
+      : "REVISION_OPEN";
   const added = newRevision(current.number + 1, {
     createdAt: toTimestamp(nowMs),
     author,
     release,
     cause,
     restores: restored?.number ?? 0,
-    outcome: hasProvenTasks ? "REVISION_COMPLETED" : "REVISION_OPEN",
+    outcome: hasProvenTasks ? "REVISION_COMPLETED" : unproven,
     // If nothing has ever worked, nothing says that the command should keep running.
     expectsExit: (restored ?? stable)?.expectsExit ?? (current.expectsExit || state.isFailing),
   });
@@ -95,7 +100,13 @@ export function nextHistory(
 // A write can come before the outcome was recorded, for example while only an update's delay is left.
 function withState(current: Revision, { outcome, exitsCleanly }: ReplacedState): Revision {
   const observed = outcome === "REVISION_COMPLETED" ? exitsCleanly : undefined;
-  return { ...current, outcome, expectsExit: observed ?? current.expectsExit };
+  const servedBeforeExit = observed && current.outcome === outcome && !current.expectsExit;
+  return {
+    ...current,
+    outcome,
+    expectsExit: observed ?? current.expectsExit,
+    ...(servedBeforeExit && { servedBeforeExit }),
+  };
 }
 
 function scalingOf(service: Service, spec: ServiceSpec, state: ReplacedState): Scaling | undefined {

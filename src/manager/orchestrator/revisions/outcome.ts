@@ -3,7 +3,13 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import { desiredReplicas, isReplicated } from "../../../model/service-mode.ts";
 import { currentRevisionOf, revisionHistoryOf } from "../../../model/specs/revisions.ts";
 import type { Slot } from "../slots.ts";
-import { hasFailedOnResponses, isPaused, isPausedByFailure, isUpdating } from "../update-status.ts";
+import {
+  awaitsPerson,
+  hasFailedOnResponses,
+  isPaused,
+  isPausedByFailure,
+  isUpdating,
+} from "../update-status.ts";
 import type { SlotHealth } from "./slot-health.ts";
 import { slotHealthOf } from "./slot-health.ts";
 
@@ -21,7 +27,7 @@ export interface RolloutState {
   readonly isFailing: boolean;
   /** Whether its update has failed because of its responses to requests. */
   readonly hasBadResponses: boolean;
-  /** Whether an update or rollback is about to start, under way or paused, with work left to do. */
+  /** Whether an update or rollback is about to start, under way or paused, with work or a decision left. */
   readonly isRollingOut: boolean;
   /** Whether the tasks end with exit code 0 instead of running on; undefined while no task works. */
   readonly exitsCleanly: boolean | undefined;
@@ -44,17 +50,22 @@ export function assessSlots(service: Service, slots: readonly Slot[], nowMs: num
   const hasFailures = anySlotIs(health, "failing") || hasBadResponses;
   const isSettled = isServing && !hasOldTasks && !hasFailures && !isMonitored;
   // Outside an update, as after the creation, no rule limits the failures, so one working task is enough.
-  const hasPassed = isUnfinished ? isSettled : isServing && !hasOldTasks;
+  const worksNow = isUnfinished ? isSettled : isServing && !hasOldTasks;
+  const recorded = currentRevisionOf(service).outcome;
+  // A pause stands for a failure even if the outcome is not recorded yet.
+  const staysFailed =
+    awaitsPerson(service) || (isPausedByFailure(service) && recorded === "REVISION_OPEN");
   const hasFailed = isUnfinished ? isPausedByFailure(service) : hasFailures && !hasOldTasks;
   const proofTimesMs = health.map(({ provenAtMs }) => provenAtMs).filter((atMs) => atMs > nowMs);
   return {
-    outcome: nextOutcome(currentRevisionOf(service).outcome, hasPassed, hasFailed),
+    outcome: nextOutcome(recorded, worksNow && !staysFailed, hasFailed),
     scalingOutcome: scalingOutcomeOf(service, health),
     isSettled,
     isServing,
     hasBadResponses,
     isFailing: hasFailures || Boolean(service.outage) || (isPausedByFailure(service) && !isSettled),
-    isRollingOut: isUnfinished ? !isSettled : service.updateStatus === null && hasOldTasks,
+    isRollingOut:
+      staysFailed || (isUnfinished ? !isSettled : service.updateStatus === null && hasOldTasks),
     exitsCleanly: isServing ? health.some(({ hasCleanExit }) => hasCleanExit) : undefined,
     nextProofMs: proofTimesMs.reduce((a, b) => Math.min(a, b), Number.POSITIVE_INFINITY),
   };

@@ -1,3 +1,4 @@
+import type { Revision } from "../../../gen/skep/Revision.ts";
 import type { RevisionOutcome } from "../../../gen/skep/RevisionOutcome.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import {
@@ -33,4 +34,16 @@ export function withOutcomes(service: Service, outcomes: Outcomes): Service {
   }
   const revisionHistory = { ...history, revisions: history.revisions.with(-1, next) };
   return { ...service, revisionHistory, specHistory: specHistoryOf(service) };
+}
+
+/** Marks the revisions that a failed release has made as failed, and chooses the rollback target anew. The current one is left. */
+export function withFailedRelease(service: Service, release: number): Service {
+  const all = revisionsWithSpecs(service);
+  const made = all.slice(0, -1).filter((revision) => revision.release === release);
+  if (made.length === 0) return service;
+  const revisions = all.map((revision): Revision => {
+    if (revision === all.at(-1)) return currentRevisionOf(service);
+    return made.includes(revision) ? { ...revision, outcome: "REVISION_FAILED" } : revision;
+  });
+  return withHistory(service, { ...revisionHistoryOf(service), revisions });
 }

@@ -1,4 +1,3 @@
-import type { RevisionCause } from "../../../gen/skep/RevisionCause.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { UpdateStatus } from "../../../gen/skep/UpdateStatus.ts";
@@ -17,7 +16,7 @@ import { newSpecHistory, specHistoryOf } from "../../../model/specs/spec-history
 import { toTimestamp } from "../../../model/time.ts";
 import { isPausedByFailure, isRollback } from "../update-status.ts";
 import { type Authorship, nextHistory, type ReplacedState } from "./next-history.ts";
-import { previousWritesData } from "./return-to-previous.ts";
+import { previousWritesData } from "./previous-data.ts";
 import { withHistory } from "./rollback-target.ts";
 
 // These functions return the service after each kind of spec write. `state` is that of the replaced spec. A null
@@ -71,7 +70,7 @@ export function withScaledSpec(
   return withHistory({ ...withSpec(service, spec), specHistory }, history);
 }
 
-/** Stores a spec without starting an update or the run of a job, so `specVersion` stays. */
+/** Adds the revision of a spec that is stored without a run. */
 export function withRecordedSpec(
   service: Service,
   spec: ServiceSpec,
@@ -79,8 +78,10 @@ export function withRecordedSpec(
   write: Authorship & { readonly isRollback: boolean },
 ): Service {
   const cause = write.isRollback ? "CAUSE_ROLLBACK" : "CAUSE_UPDATE";
-  const history = nextHistory(service, spec, state, { ...write, cause });
-  return withHistory(withSpec(service, spec), { ...history, changedContainer: false });
+  return withHistory(
+    withSpec(service, spec),
+    nextHistory(service, spec, state, { ...write, cause }),
+  );
 }
 
 /** Starts a requested rollback to `restored`, which is the spec of the revision `write.restores` if that is given. */
@@ -130,13 +131,13 @@ export function withRevertedSpec(
   service: Service,
   updateStatus: UpdateStatus,
   nowMs: number,
+  withKeptValues = (spec: ServiceSpec) => spec,
 ): Service | undefined {
   const { fallback } = specHistoryOf(service);
-  const restored = isRollback(service)
-    ? (fallback ?? service.previousSpec)
-    : rollbackTargetOf(service);
+  const restored = isRollback(service) ? fallback : rollbackTargetOf(service);
+  const cause = isRollback(service) ? "CAUSE_ABANDONED_ROLLBACK" : "CAUSE_AUTOMATIC_ROLLBACK";
   if (!restored) return undefined;
-  const spec = withAutoscaledReplicas(restored, desiredReplicas(service));
+  const spec = withAutoscaledReplicas(withKeptValues(restored), desiredReplicas(service));
   const { outcome } = currentRevisionOf(service);
   const state: ReplacedState = {
     outcome: outcome === "REVISION_COMPLETED" ? outcome : "REVISION_FAILED",
@@ -151,22 +152,14 @@ export function withRevertedSpec(
   });
   return withHistory(
     { ...withSpec(service, spec), specVersion: null, updateStatus, specHistory },
-    nextHistory(service, spec, state, { nowMs, cause: causeOfRevert(service) }),
+    nextHistory(service, spec, state, { nowMs, cause }),
   );
 }
 
 /** Starts a paused rollback again, now that the revision which it undoes has shown that it can run. */
 export function withRetriedRollback(service: Service, updateStatus: UpdateStatus): Service {
-  const retried = withFallback(service, service.previousSpec);
-  const specHistory = { ...specHistoryOf(retried), followsFailure: true };
-  return { ...retried, specVersion: null, updateStatus, specHistory };
-}
-
-function causeOfRevert(service: Service): RevisionCause {
-  if (!isRollback(service)) return "CAUSE_AUTOMATIC_ROLLBACK";
-  // Reverting an abandoned rollback restores the revision that the rollback had asked for.
-  const wasAbandoned = currentRevisionOf(service).cause === "CAUSE_ABANDONED_ROLLBACK";
-  return wasAbandoned ? "CAUSE_ROLLBACK" : "CAUSE_ABANDONED_ROLLBACK";
+  const specHistory = { ...specHistoryOf(service), followsFailure: true };
+  return { ...service, specVersion: null, updateStatus, specHistory };
 }
 
 // `withHistory` then sets the previous spec to the rollback target, if there is another revision.

@@ -67,11 +67,12 @@ function chooseTarget(spec: ServiceSpec, { revisions }: RevisionHistory): Revisi
     // A rollback that was superseded before it could finish stands for the revision that it was restoring.
     .map((other) => (other.outcome === "REVISION_OPEN" && restoredBy(other, revisions)) || other)
     .filter((other) => !isExcluded(other));
+  const isUndoOfRelease = current.release > 0 && current.release === revisions.at(-2)?.release;
   const earlier =
     candidates.findLast(({ outcome }) => outcome === "REVISION_COMPLETED") ??
     candidates.findLast(({ outcome }) => outcome === "REVISION_OPEN") ??
     // Running a job again is useful even if it has never succeeded.
-    (isJob({ spec }) ? revisions.at(-2) : undefined);
+    (isJob({ spec }) && !isUndoOfRelease ? revisions.at(-2) : undefined);
   const hasNothingToUndo = revisions.length === 1 || current.cause !== "CAUSE_UPDATE";
   return earlier ?? (hasNothingToUndo ? current : undefined);
 }
@@ -86,10 +87,12 @@ function replicasScaledSince(revision: Revision, { lastScaling }: RevisionHistor
   return lastScaling.to || lastScaling.from;
 }
 
-// The target is retained however many revisions have failed since.
+// The target is retained however many revisions have failed since. So is the newest completed revision, which an
+// abandoned rollback keeps from being the target for a while.
 function withoutOldest(revisions: Revision[], target: Revision | undefined): Revision[] {
+  const completed = revisions.findLast(({ outcome }) => outcome === "REVISION_COMPLETED");
   const surplus = revisions
-    .filter((revision) => revision !== target)
+    .filter((revision) => revision !== target && revision !== completed)
     .slice(0, Math.max(0, revisions.length - revisionsMax));
   return revisions.filter((revision) => !surplus.includes(revision));
 }

@@ -172,6 +172,7 @@ function mustStop(service: Service, task: Task, nodes: NodeLookup): boolean {
   return Boolean(
     service.stopped ||
       service.jobStatus?.exceededLimitMs ||
+      service.lastRun?.cancellation ||
       // A global task gets no replacement that would supersede it, and a drained host may be powered off next.
       (isGlobal(service) && nodes.get(task.nodeId)?.spec?.availability === "DRAIN") ||
       // The task's data now belongs to another service, or has moved to another node.

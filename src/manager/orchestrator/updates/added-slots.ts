@@ -7,7 +7,7 @@ import type { Action } from "../actions.ts";
 import type { DecisionContext } from "../new-task.ts";
 import { createTask } from "../new-task.ts";
 import { assessSlots } from "../revisions/outcome.ts";
-import { hasHandedOverData, previousWritesData } from "../revisions/return-to-previous.ts";
+import { hasHandedOverData, previousWritesData } from "../revisions/previous-data.ts";
 import { earliestProofMs } from "../revisions/slot-health.ts";
 import type { Slot, SlotKey } from "../slots.ts";
 import type { NodeLookup } from "../task-queries.ts";
@@ -52,7 +52,8 @@ function stableSpecFor(
 
 /** A spec is proven once its canary phase is over and one of its tasks has run long enough to trust it. */
 function isNewSpecUnproven(service: Service, slots: readonly Slot[], nowMs: number): boolean {
-  if (assessSlots(service, slots, nowMs).outcome === "REVISION_COMPLETED") return false;
+  const { outcome, isSettled } = assessSlots(service, slots, nowMs);
+  if (outcome === "REVISION_COMPLETED" || isSettled) return false;
   if (isPaused(service)) return true;
   return canaryPercentOf(service) !== undefined || earliestProofMs(service, slots, nowMs) > nowMs;
 }

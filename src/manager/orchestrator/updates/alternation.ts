@@ -8,7 +8,7 @@ import { createContainerMatcher, isTaskDirty } from "../dirty.ts";
 import { fitsNowhere } from "../handover/handover.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
 import { isAttempt, mayRestart } from "../restart-policy.ts";
-import { mayReturnToPrevious } from "../revisions/return-to-previous.ts";
+import { mayReturnToPrevious } from "../revisions/recovery.ts";
 import {
   earliestOldProofMs,
   earliestProofMs,
@@ -29,7 +29,12 @@ import {
   specVersionOf,
 } from "../task-queries.ts";
 import { activeUpdateConfigOf } from "../update-settings.ts";
-import { hasFailedOnResponses, isPausedByFailure, startedAtMs } from "../update-status.ts";
+import {
+  hasFailedOnResponses,
+  isPausedByFailure,
+  isRollback,
+  startedAtMs,
+} from "../update-status.ts";
 import { createPreviousTask } from "./old-tasks.ts";
 import { fallbackOf } from "./stand-in.ts";
 
@@ -111,8 +116,9 @@ function nextTurn(
   const hasLostTurn = fitsNowhere(last) || isFailedRetry(service, last);
   const mayTryPrevious = mayReturn && mayStartPrevious(service, slot, nodes);
   if (isTaskDirty(service, last, nodes)) {
-    // If the old revision cannot return, start the current one only if it works, or has had this slot's data already.
-    const isSafe = mayReturn || worksCurrent || hasStartedCurrent(service, slot);
+    // If the old revision cannot return, start the current one only where it has had the data already. That it runs in
+    // another slot proves nothing, since it may only be waiting for its database.
+    const isSafe = mayReturn || hasStartedCurrent(service, slot);
     const mayRisk = isSafe && !hasFailedOnResponses(service);
     if (hasLostTurn && !worksOld && mayRisk && mayStartCurrent(service, slot)) return "current";
     // `planStandIn` restarts an old task, unless the current revision has started before it.
@@ -121,11 +127,12 @@ function nextTurn(
   // `planStandIn` restarts the previous revision too, if the current one has never started.
   const restarted = fallbackOf(service, slot);
   if (restarted && previousTasksOf(service, [restarted]).length > 0) return undefined;
-  // The slot in which the update has failed keeps trying the current revision while old tasks serve.
+  // The slot in which an update has failed keeps trying the current revision while old tasks serve.
   const hasAlternated = previousTasksOf(service, slot.tasks).some((task) =>
     wasCreatedInRollout(service, task),
   );
-  const isPreviousDue = hasLostTurn && !worksCurrent && (!worksOld || hasAlternated);
+  const keepsTrying = worksOld && !hasAlternated && !isRollback(service);
+  const isPreviousDue = hasLostTurn && !worksCurrent && !keepsTrying;
   return isPreviousDue && mayTryPrevious ? "previous" : undefined;
 }
 

@@ -2,7 +2,6 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { reasonOf } from "../../../model/reasons.ts";
 import type { Action } from "../actions.ts";
-import { planFallback } from "../revisions/fallback.ts";
 import { planRecovery } from "../revisions/recovery.ts";
 import type { Slot } from "../slots.ts";
 import { createdAtMs, stopTask } from "../task-queries.ts";
@@ -34,10 +33,6 @@ export function planPause(service: Service, slots: readonly Slot[], nowMs: numbe
   const unstarted = slots
     .filter((slot) => slot.outdated && isSlotWorking(slot))
     .flatMap((slot) => slot.clean.filter((task) => isWithdrawn(slot, task)));
-  const actions = [
-    ...unstarted.map(stopTask),
-    ...planFallback(service, slots, nowMs),
-    ...planRecovery(service, slots, nowMs),
-  ];
+  const actions = [...unstarted.map(stopTask), ...planRecovery(service, slots, nowMs)];
   return { actions, held, alternation };
 }

@@ -1,6 +1,7 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import { healthTimeMs } from "../../../model/health-time.ts";
 import { stableSpecOf } from "../../../model/specs/revisions.ts";
+import { specHistoryOf } from "../../../model/specs/spec-history.ts";
 import { createContainerMatcher } from "../dirty.ts";
 import { fitsNowhere } from "../handover/handover.ts";
 import { nodeFaultRetryAtMs } from "../node-faults.ts";
@@ -86,12 +87,12 @@ function reservedUntilMs(service: Service, slots: readonly Slot[], nowMs: number
   // These settings say that two versions must never run at the same time.
   const isRecreate = parallelism === 0 && !isStartFirst(service);
   if (failureAction === "CONTINUE_UPDATE" || isRecreate) return 0;
-  // A rollback without a `fallback` spec is leaving a failed spec, whose tasks are not worth protecting.
-  if (isRollback(service) && !service.specHistory?.fallback) return 0;
+  // A rollback without a `fallback` spec is leaving a failed spec, whose tasks are not worth protecting until the
+  // rollback has failed too.
+  const { fallback, followsFailure } = specHistoryOf(service);
+  if (isRollback(service) && !fallback && !followsFailure) return 0;
   const hasHealthCheck = healthTimeMs(service.spec?.task ?? null) > 0;
-  return hasHealthCheck && !service.specHistory?.followsFailure
-    ? 0
-    : earliestProofMs(service, slots, nowMs);
+  return hasHealthCheck && !followsFailure ? 0 : earliestProofMs(service, slots, nowMs);
 }
 
 /** Sorts slots for updating: broken slots first, and those that run the stable spec last. */

@@ -7,7 +7,7 @@ import { createTask, type DecisionContext } from "../new-task.ts";
 import { nodeFaultRetryAtMs } from "../node-faults.ts";
 import { mayRestart } from "../restart-policy.ts";
 import { outcomeAtCompletion } from "../revisions/outcome.ts";
-import { planRenewedPause } from "../revisions/recovery.ts";
+import { planRecovery } from "../revisions/recovery.ts";
 import { isRunning, type Slot } from "../slots.ts";
 import { endedByItself, observedAtMs, specVersionOf } from "../task-queries.ts";
 import type { GateVerdict } from "../update-gate.ts";
@@ -18,8 +18,10 @@ import {
   startsBesideOld,
 } from "../update-settings.ts";
 import {
+  awaitsPerson,
   completeUpdate,
   continueUpdate,
+  endOwnRollout,
   failUpdate,
   isPaused,
   isUpdating,
@@ -81,7 +83,7 @@ export function planUpdate(
   const awaited = tracked.filter((item) => !skipped.has(item));
   if (!isActive && !awaited.some(isDue)) {
     const leftovers = replaceLeftoverTasks(service, tracked, mayUpdate, 0, context);
-    return { actions: [...leftovers, ...planRenewedPause(service, slots, nowMs)] };
+    return { actions: [...leftovers, ...planRecovery(service, slots, nowMs)] };
   }
 
   const failures = isActive ? failuresOf(service, awaited) : [];
@@ -269,6 +271,7 @@ function finishOrWait(service: Service, tracked: readonly TrackedSlot[], nowMs: 
   }
   const monitorMs = batchMonitorMsOf(service);
   if (nowMs < lastMs + monitorMs) return { kind: "wakeAt", atMs: lastMs + monitorMs };
+  if (awaitsPerson(service)) return endOwnRollout(service, nowMs);
   const outcome = outcomeAtCompletion(
     service,
     tracked.map(({ slot }) => slot),

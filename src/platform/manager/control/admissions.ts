@@ -17,6 +17,7 @@ import { volumeWarnings } from "../data/volumes/spec-warnings.ts";
 import { compareStates } from "../guard/compare-states.ts";
 import { dataFindings } from "../guard/data-findings.ts";
 import { guardedState } from "../guard/guarded-state.ts";
+import { replacedRunFindings } from "../guard/run-findings.ts";
 import { restoreWarnings } from "../health/forecast/policy-warnings.ts";
 import { admitSpec } from "../monitoring/autoscaler/admit-spec.ts";
 import { keepClosed } from "../releases/keep-closed.ts";
@@ -100,7 +101,8 @@ const changeGuard: Admission = {
       const requested = [...tx.all("service")].flatMap(({ id, spec, pendingDelete }) =>
         spec && !pendingDelete && spec !== previous.get("service", id)?.spec ? spec : [],
       );
-      const findings = isRollback ? [] : dataFindings(previous, { requested, isWholeStack: false });
+      const ofData = isRollback ? [] : dataFindings(previous, { requested, isWholeStack: false });
+      const findings = [...ofData, ...replacedRunFindings(previous, tx)];
       return compareStates(tx, before, guardedState(tx), { nowMs, isRollback, findings });
     };
   },

@@ -14,6 +14,7 @@ import { problemMethods } from "./problems.ts";
 import { releaseMethods } from "./releases.ts";
 import { repositoryMethods } from "./repository.ts";
 import { routeMethods } from "./routes.ts";
+import { runMethods } from "./runs.ts";
 import { withServiceNotes } from "./service-notes.ts";
 import { withTaskNotes } from "./task-notes.ts";
 import { userMethods } from "./users.ts";
@@ -39,6 +40,7 @@ export function createControl(deps: PlatformControlDeps): ControlMethods {
     ...volumeMethods(deps),
     ...dryRunMethods(deps),
     ...releaseMethods(deps),
+    ...runMethods({ ...deps, admissions }),
     ...problemMethods(deps),
     ...clockMethods(deps),
     ...metricsMethods(deps),

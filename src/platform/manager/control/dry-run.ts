@@ -5,11 +5,14 @@ import type { DryRunRequest } from "../../../gen/skep/DryRunRequest.ts";
 import type { DryRunResponse } from "../../../gen/skep/DryRunResponse.ts";
 import type { DryRunService } from "../../../gen/skep/DryRunService.ts";
 import type { DryRunTask } from "../../../gen/skep/DryRunTask.ts";
-import type { SecretSpec } from "../../../gen/skep/SecretSpec.ts";
 import type { Service, ServiceInput } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
-import { withPlaceholderFileIds } from "../../../manager/common/file-references.ts";
+import {
+  type FileSpec,
+  fileTables,
+  withPlaceholderFileIds,
+} from "../../../manager/common/file-references.ts";
 import { tryResolve } from "../../../manager/common/resolve.ts";
 import { limitWarnings } from "../../../manager/control/limit-warnings.ts";
 import { logWarnings } from "../../../manager/control/log-warnings.ts";
@@ -45,8 +48,10 @@ import { volumeWarnings } from "../data/volumes/spec-warnings.ts";
 import { restoreWarnings } from "../health/forecast/policy-warnings.ts";
 import { hostOf } from "../health/journal/about.ts";
 import { withNetworks } from "../releases/content.ts";
+import { keptFilesOf } from "../releases/deployed-files.ts";
 import { checkRouteClaims } from "../routes/claims.ts";
 import { routeWarnings } from "../routes/route-warnings.ts";
+import { deployedContent } from "../stacks/file-versions/deployed-content.ts";
 
 const codec = messageCodec<ServiceInput, Service>("Service");
 
@@ -109,7 +114,7 @@ export function dryRun(
       ...resultOf(view, preview, nodeOf, reasonOf),
       volumeNotes: preview.service ? previewNotes(view, preview.service) : [],
     })),
-    changedSecrets: changedSecrets(view, input.secrets),
+    ...fileOutcomes(view, input),
   };
 }
 
@@ -266,10 +271,20 @@ function resultOf(
   return { name, tasks, unplaced, refusal, warnings: [...warnings] };
 }
 
-function changedSecrets(view: StoreView, secrets: readonly SecretSpec[]): string[] {
-  return secrets.flatMap(({ annotations, data }) => {
-    const name = annotations?.name ?? "";
-    const current = view.byName("secret", name)?.spec?.data;
-    return current === undefined || Buffer.compare(current, data) === 0 ? [] : [name];
+function fileOutcomes(
+  view: StoreView,
+  input: Pick<DryRunRequest, "secrets" | "configs">,
+): Pick<DryRunResponse, "changedSecrets" | "keptFiles"> {
+  const files = fileTables.flatMap((table) => {
+    const specs: readonly FileSpec[] = input[`${table}s`];
+    return specs.map((sent) => {
+      const name = specName(sent);
+      const { verdict, spec } = deployedContent(view, table, sent);
+      const current = view.byName(table, name)?.spec?.data;
+      const isChanged = current !== undefined && Buffer.compare(current, spec.data) !== 0;
+      return { table, name, isChanged, isKept: verdict === "stale" };
+    });
   });
+  const changed = files.filter(({ table, isChanged }) => table === "secret" && isChanged);
+  return { changedSecrets: changed.map(({ name }) => name), ...keptFilesOf(files) };
 }

@@ -1,6 +1,7 @@
 import { must } from "../../../base/assert.ts";
 import type { ContentChange } from "../../../gen/skep/ContentChange.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import {
   type FileTable,
   versionsOf,
@@ -12,15 +13,19 @@ import { checkVariables } from "../../../manager/control/service-references.ts";
 import type { Authorship } from "../../../manager/orchestrator/revisions/next-history.ts";
 import { withUpdatedSpec } from "../../../manager/orchestrator/revisions/replace-spec.ts";
 import { rolloutStateOf } from "../../../manager/orchestrator/rollout-state.ts";
+import { withRunEffect } from "../../../manager/orchestrator/runs/run-effect.ts";
+import { decideRun } from "../../../manager/orchestrator/runs/run-facts.ts";
 import { nameOf, specName } from "../../../model/object-name.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
 import type { Transaction } from "../../../store/store-view.ts";
 import { recordManualChange } from "../releases/manual-changes.ts";
+import { passToReleases } from "../releases/rotations.ts";
+import { deployedContent } from "../stacks/file-versions/deployed-content.ts";
 import { putVersion } from "../stacks/file-versions/versions.ts";
 
 /**
  * Switches the services selected by `isChosen` to version `id` of a secret or config. Returns the updated services and
- * those left on another version. Jobs are not rerun; their next run uses the new version.
+ * those left on another version. Jobs and run-once services do not run.
  */
 export function rollOut(
   tx: Transaction,
@@ -38,12 +43,16 @@ export function rollOut(
   const consumers = [...new Set(found)].filter((service) => !isPendingDelete(service));
   const updated = consumers.filter(isChosen);
   for (const service of updated) {
-    const before = must(service.spec, "the service's spec");
-    const spec = withFileIds(before, table, ([used]) => (otherVersionIds.has(used) ? id : used));
+    const amend = (before: ServiceSpec) =>
+      withFileIds(before, table, ([used]) => (otherVersionIds.has(used) ? id : used));
+    const spec = amend(must(service.spec, "the service's spec"));
     checkVariables(tx, spec);
+    const written = withUpdatedSpec(service, spec, rolloutStateOf(tx, service, write.nowMs), write);
+    // The remaining attempts of a run get the new version too, since the earlier one may no longer be valid.
+    const rotation = { ...write, cause: "rotation", amend } as const;
     tx.update(
       "service",
-      withUpdatedSpec(service, spec, rolloutStateOf(tx, service, write.nowMs), write),
+      withRunEffect(service, written, decideRun(tx, service, spec, rotation), rotation),
     );
   }
   return { updated, skipped: consumers.filter((service) => !updated.includes(service)) };
@@ -57,12 +66,17 @@ export function changeContent(
   { table, stored, requested, byHand, ...context }: FileUpdate,
   change: ContentChange,
 ): ChangedFile {
-  const { id, outcome } = putVersion(tx, table, requested, context);
-  const isChanged = outcome === "changed";
   const { deployedStack, isLimited, serviceIds } = change;
-  // A deploy updates its own stack's services itself, so only other services are updated here.
   const isDeploy = deployedStack !== "";
-  if (isDeploy && !isChanged) return { id };
+  const deployed = isDeploy ? deployedContent(tx, table, requested) : undefined;
+  const spec = deployed?.spec ?? requested;
+  const { id, outcome } = putVersion(tx, table, spec, context, deployed?.sources);
+  const isChanged = outcome === "changed";
+  const isKept = deployed?.verdict === "stale";
+  if (isDeploy && !isChanged && !isKept) return { id };
+  if (isDeploy && !isChanged)
+    return { id, content: { isChanged, isKept, updatedServices: [], keptServices: [] } };
+  // A deploy updates its own stack's services itself, so only other services are updated here.
   const isOutsideDeploy = (service: Service) =>
     !isDeploy || stackOfSpec(service.spec) !== deployedStack;
   const isAllowed = (service: Service) => !isLimited || serviceIds.includes(service.id);
@@ -73,6 +87,10 @@ export function changeContent(
     (service) => isOutsideDeploy(service) && isAllowed(service),
     { nowMs: context.nowMs, author: byHand?.user ?? "" },
   );
+  if (isChanged)
+    passToReleases(tx, { table, name: nameOf(stored), id }, (serviceId) =>
+      skipped.some((service) => service.id === serviceId),
+    );
   if (isChanged) recordManualChange(tx, table, stored.spec, byHand, context.nowMs);
   const updatedServices = namesOf(updated);
   return {

@@ -45,7 +45,7 @@ export function releaseWrites(): Writes {
       validateNetworkSpec(spec);
       writeNewNetwork(tx, id, spec);
     },
-    createService(tx, id, spec, nowMs) {
+    createService(tx, id, spec, nowMs, question) {
       validateServiceSpec(spec);
       return [
         ...writeNewService(
@@ -54,6 +54,7 @@ export function releaseWrites(): Writes {
           spec,
           { admissions, ...releaseAuthorship(tx, spec, nowMs) },
           origin,
+          question,
         ),
         ...warningsOf(tx, id, nowMs),
       ];
@@ -63,7 +64,7 @@ export function releaseWrites(): Writes {
       const warnings = writeUpdate(
         tx,
         { ...service, ...origin },
-        { spec, registryAuthFrom: "spec", restartsUpdate: true },
+        { spec, registryAuthFrom: "spec", restartsUpdate: true, cause: "start" },
         { admissions, ...releaseAuthorship(tx, spec, nowMs) },
       );
       return [...warnings, ...warningsOf(tx, service.id, nowMs, service.spec)];

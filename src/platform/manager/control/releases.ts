@@ -17,14 +17,17 @@ import type { StoreView, Transaction } from "../../../store/store-view.ts";
 import { compareStates } from "../guard/compare-states.ts";
 import { dataFindings } from "../guard/data-findings.ts";
 import { guardedState, plannedByRelease } from "../guard/guarded-state.ts";
+import { plannedRunFindings } from "../guard/run-findings.ts";
 import { sourceFindings } from "../guard/source-findings.ts";
 import { ClusterImageInventory, canServe } from "../images/image-inventory.ts";
 import { buildsOf, distinctBuilds, removeRelease } from "../images/removed-builds.ts";
 import { acceptRelease } from "../releases/accept.ts";
+import { acceptRollback } from "../releases/accept-rollback.ts";
 import { markReleaseFailed } from "../releases/apply-move.ts";
 import { progressOf } from "../releases/progress.ts";
 import { findRelease } from "../releases/retention.ts";
 import { maskedRelease, stackMasks } from "../stacks/variables/hidden.ts";
+import { removeUnusedSources } from "../stacks/variables/stored.ts";
 import type { PlatformControlDeps } from "./deps.ts";
 import { releaseWrites } from "./release-writes.ts";
 
@@ -47,8 +50,8 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
     async createRelease(request) {
       // A no-op request never goes through Raft, so without the barrier it could be based on stale state.
       await readBarrier();
-      const accept = (tx: Transaction) =>
-        acceptRelease(tx, request, {
+      const accept = (tx: Transaction): ReturnType<typeof acceptRollback> =>
+        (request.isRollback ? acceptRollback : acceptRelease)(tx, request, {
           writes,
           nowMs: clock.now(),
           newId: () => newId(random),
@@ -66,7 +69,7 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
       const acceptGuarded = (tx: Transaction) => {
         const before = guardedState(tx);
         const ofSources = sourceFindings(tx, request);
-        const { duplicateVolumes, ...response } = accept(tx);
+        const { duplicateVolumes, finding, ...response } = accept(tx);
         // An empty `basis` means that this is a retry of a request that already created its release.
         if (response.basis === "" || request.guard === "GUARD_SKIP") return response;
         // Even without a new release, the labels of a secret may have changed.
@@ -78,10 +81,12 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
         const findings = compareStates(tx, before, guardedState(tx, plannedByRelease(steps)), {
           nowMs: clock.now(),
           isRollback: request.isRollback,
-          findings: response.isUnchanged ? [] : [...ofSources, ...ofData],
+          findings: response.isUnchanged
+            ? []
+            : [...ofSources, ...ofData, ...plannedRunFindings(tx, steps)],
         });
         const report = request.isDryRun ? reportFindings : judgeFindings;
-        return { ...response, ...report(findings, request) };
+        return { ...response, ...report(finding ? [finding, ...findings] : findings, request) };
       };
       return request.isDryRun ? acceptGuarded(store.begin()) : await store.update(acceptGuarded);
     },
@@ -117,21 +122,29 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
       deps.delegatedLogins?.delegate(stack, logins);
       return {};
     },
-    async cancelRelease({ stack, user }) {
+    async cancelRelease({ stack, user, number }) {
       return await store.update((tx) => {
         const release = releasesOf(tx, stack).find(isReleaseInProgress);
+        if (number > 0 && release?.number !== number) {
+          const message = `release ${number} of stack ${stack} is not being deployed, so nothing was undone`;
+          throw failedPrecondition(message);
+        }
         if (release === undefined) {
           throw failedPrecondition(`stack ${stack} is not being deployed`);
         }
         const failure = { message: `it was cancelled by ${user}`, taskId: "" };
-        if (release.failure === null)
-          tx.update("release", markReleaseFailed(release, failure, clock.now()));
+        const failed = release.failure ? release : markReleaseFailed(release, failure, clock.now());
+        tx.update("release", {
+          ...failed,
+          failure: failed.failure && { ...failed.failure, isCancelled: true },
+        });
         return { number: release.number };
       });
     },
     async removeReleases({ stack }) {
       await store.update((tx) => {
         for (const release of releasesOf(tx, stack)) removeRelease(tx, release);
+        removeUnusedSources(tx, stack);
       });
       return {};
     },

@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { PassThrough, type Readable } from "node:stream";
+import { detachAdvice } from "../../../api/syntax/detach-advice.ts";
 import { ClusterError, errorMessage, failedPrecondition } from "../../../base/errors.ts";
 import type { ExecCommandInput } from "../../../gen/skep/ExecCommand.ts";
 import type { ExecInputInput } from "../../../gen/skep/ExecInput.ts";
@@ -58,7 +59,8 @@ export async function execInTask(
   const streams = { stdout: new PassThrough(), stderr: new PassThrough() };
   const exited = copyOutput(outputs, streams, signal)
     .catch((error: unknown) => {
-      const text = `\r\nThe command was ended: ${errorMessage(error)}\r\n`;
+      const advice = command.oneOff ? detachAdvice : "";
+      const text = `\r\nThe command was ended: ${errorMessage(error)}${advice}\r\n`;
       if (!signal.aborted) streams[command.tty ? "stdout" : "stderr"].write(text);
       return lostExitCode;
     })

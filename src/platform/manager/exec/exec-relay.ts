@@ -90,6 +90,16 @@ export class ExecRelay {
     if (relayed.ended.signal.reason instanceof ClusterError) throw relayed.ended.signal.reason;
   }
 
+  /** Sends SIGINT to the command of a one-off task. Returns false if its node has not taken the command. */
+  interrupt(taskId: string): boolean {
+    for (const [execId, { command, toNode }] of this.#commands) {
+      if (command.taskId !== taskId || toNode === undefined) continue;
+      toNode.write({ execId, interrupt: true }).catch(() => {}); // The command has ended.
+      return true;
+    }
+    return false;
+  }
+
   /** The part of the node's session message that offers it commands; empty if there are none. */
   offersFor(nodeId: string): { execIds?: string[] } {
     const execIds = [...this.#commands]

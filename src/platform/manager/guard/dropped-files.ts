@@ -2,8 +2,8 @@ import { posix } from "node:path";
 import { findingName } from "../../../api/syntax/findings.ts";
 import { shellWord } from "../../../base/shell-word.ts";
 import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
-import type { InputFile } from "../../../gen/skep/InputFile.ts";
 import type { Release } from "../../../gen/skep/Release.ts";
+import type { ReleaseInputs } from "../../../gen/skep/ReleaseInputs.ts";
 import type { ReleaseOrigin } from "../../../gen/skep/ReleaseOrigin.ts";
 import { specName } from "../../../model/object-name.ts";
 import { hasSucceeded } from "../../../model/releases.ts";
@@ -11,6 +11,7 @@ import { pathFrom } from "../releases/compose-paths.ts";
 import type { Finding } from "./finding.ts";
 
 type Request = Pick<CreateReleaseRequest, "stack" | "origin" | "checkoutFacts" | "services">;
+type Inputs = Pick<ReleaseInputs, "files" | "imports">;
 
 /** `path` is relative to the project's folder. `text` is undefined if it is not recorded. */
 interface SourceFile {
@@ -43,8 +44,8 @@ export function droppedFileFindings(request: Request, releases: readonly Release
   };
   const findings = [
     ...compare("-f", composeFiles(last), composeFiles(origin)),
-    ...(origin.inputs ? recordedFiles(origins[0], request) : []).flatMap((files) =>
-      compare("--env-file", envFiles(files), envFiles(origin.inputs?.files ?? [])),
+    ...recordedInputs(origins[0], request).flatMap((inputs) =>
+      origin.inputs ? compare("--env-file", envFiles(inputs), envFiles(origin.inputs)) : [],
     ),
   ];
   return findings.filter(({ name }, at) => findings.findIndex((f) => f.name === name) === at);
@@ -84,16 +85,21 @@ function composeFiles({ files, inputs }: ReleaseOrigin): SourceFile[] {
   return files.map((path) => ({ path, text: textOf(path) }));
 }
 
-// "dotenv" is the only such file, or the merge of several parts.
-function envFiles(files: readonly InputFile[]): InputFile[] {
+// A private file's text is in the snapshot of the store. Beside parts, "dotenv" is their merge.
+function envFiles({ files, imports }: Inputs): SourceFile[] {
   const parts = files.filter(({ kind }) => kind === "dotenv-part");
-  return parts.length > 0 ? parts : files.filter(({ kind }) => kind === "dotenv");
+  return (parts.length > 0 ? parts : files.filter(({ kind }) => kind === "dotenv")).map(
+    ({ path, text }) => ({
+      path,
+      text: text || (imports?.files.find((file) => file.path === path)?.text ?? ""),
+    }),
+  );
 }
 
-// The files from which the request's services were last deployed. They differ after a deploy of only some services.
-function recordedFiles(current: ReleaseOrigin | undefined, { services }: Request): InputFile[][] {
+// The inputs from which the request's services were last deployed. They differ after a deploy of only some services.
+function recordedInputs(current: ReleaseOrigin | undefined, { services }: Request): Inputs[] {
   const groups = current?.inputs?.earlier?.groups ?? [];
-  const filesOf = (name: string) =>
-    (groups.find((group) => group.services.includes(name)) ?? current?.inputs)?.files ?? [];
-  return [...new Set(services.map(({ spec }) => filesOf(specName(spec))))];
+  const inputsOf = (name: string) =>
+    groups.find((group) => group.services.includes(name)) ?? current?.inputs ?? [];
+  return [...new Set(services.flatMap(({ spec }) => inputsOf(specName(spec))))];
 }

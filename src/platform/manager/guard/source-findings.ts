@@ -4,6 +4,7 @@ import type { StoreView } from "../../../store/store-view.ts";
 import { commitFindings } from "./commit-findings.ts";
 import { droppedFileFindings } from "./dropped-files.ts";
 import type { Finding } from "./finding.ts";
+import { privateContentFindings } from "./private-contents.ts";
 
 /** Compares the commit and the files of a deploy with those of the stack's releases. `view` is the state before it. */
 export function sourceFindings(view: StoreView, request: CreateReleaseRequest): Finding[] {
@@ -14,5 +15,6 @@ export function sourceFindings(view: StoreView, request: CreateReleaseRequest): 
   return [
     ...(isPreview ? [] : commitFindings(request, releases)),
     ...droppedFileFindings(request, releases),
+    ...privateContentFindings(view, request, releases),
   ];
 }

@@ -38,13 +38,14 @@ import { withComposePathsOf } from "./compose-paths.ts";
 import { contentOf, haveSameContent } from "./content.ts";
 import { damageWarnings, withDamage } from "./damage.ts";
 import { withClassifiedSpecs, withoutDowngrades } from "./databases.ts";
+import { keptFilesOf, withDeployedFiles } from "./deployed-files.ts";
 import { assertRelease } from "./invariants.ts";
 import { withLaterCommit } from "./later-commit.ts";
 import { carriedChanges } from "./manual-changes.ts";
 import { dryRunSteps, otherServices, type StepWarnings, serviceSteps } from "./plan-steps.ts";
 import { encryptionWarnings, putObjects } from "./put-objects.ts";
 import { pruneReleases } from "./retention.ts";
-import { withClientOverrides, withRetainedFiles } from "./rollback-values.ts";
+import { rollbackContentOf } from "./rollback-values.ts";
 import { leavesStackAlone, withSiteProtections } from "./site-protections.ts";
 import { staleFilesWarnings, withCurrentBuildKeys, withUntouched } from "./untouched.ts";
 
@@ -84,10 +85,10 @@ export function acceptRelease(
   if (newest !== undefined && isReleaseInProgress(newest)) throw deployInProgressError(newest);
   checkRevision(tx, request);
 
-  // A rollback request can override parts of the earlier release, and keep selected secrets and configs at their
-  // current versions.
-  const original = contentOf(request, releases);
-  const overridden = withRetainedFiles(tx, withClientOverrides(original, request), request);
+  const original = withDeployedFiles(tx, contentOf(request, releases), rawRequest);
+  const { content: overridden, warnings: valueWarnings } = request.isRollback
+    ? rollbackContentOf(tx, request, original, releases)
+    : { content: original, warnings: [] };
   const requested = withClassifiedSpecs(
     tx,
     overridden,
@@ -168,6 +169,7 @@ export function acceptRelease(
   const removed = removals.map(({ name }) => name);
   const dataCheck = checkStackEdit(tx, stack, specs, removed, request);
   warnings.push(
+    ...valueWarnings,
     ...downgradeWarnings,
     ...siteWarnings,
     ...dataCheck.warnings,
@@ -185,6 +187,9 @@ export function acceptRelease(
   const response = {
     warnings,
     basis,
+    ...keptFilesOf(content.files),
+    ...(request.isRollback &&
+      request.isDryRun && { earlierInputs: original.origin?.inputs ?? null }),
     ...(downgradeWarnings.length > 0 && { skipsDowngrade: true }),
   };
   // A request that changes nothing creates no release. It only refreshes the records of the existing one.
@@ -251,7 +256,7 @@ function stoppedServiceWarnings(stack: string, steps: readonly ReleaseStep[]): s
 }
 
 function deployInProgressError({ stack, number, origin }: Release): ClusterError {
-  const message = `release ${number} of stack ${stack}, by ${origin?.user}, is being deployed; try again when it has ended, or undo it with \`skep stack rollback ${stack}\``;
+  const message = `release ${number} of stack ${stack}, by ${origin?.user}, is being deployed; try again when it has ended, or undo it with \`skep stack rollback ${stack} --cancel ${number}\``;
   return failedPrecondition(message);
 }
 

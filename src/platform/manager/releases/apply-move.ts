@@ -5,10 +5,19 @@ import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { FileTable } from "../../../manager/common/file-references.ts";
+import { keptRevision } from "../../../manager/kept-values/kept-revision.ts";
+import { withFailedRelease } from "../../../manager/orchestrator/revisions/record-outcome.ts";
 import { withRecordedSpec } from "../../../manager/orchestrator/revisions/replace-spec.ts";
 import { rolloutStateOf } from "../../../manager/orchestrator/rollout-state.ts";
+import {
+  type RunWrite,
+  stopReasonOf,
+  withRunEffect,
+} from "../../../manager/orchestrator/runs/run-effect.ts";
+import { decideRun } from "../../../manager/orchestrator/runs/run-facts.ts";
+import { cancelRun } from "../../../manager/orchestrator/runs/run-requests.ts";
 import { requestedPathsOf } from "../../../model/handover/storages.ts";
-import { stableSpecOf } from "../../../model/specs/revisions.ts";
+import { revisionHistoryOf, stableSpecOf } from "../../../model/specs/revisions.ts";
 import { sameRuntimeSpec, sameServiceSpec } from "../../../model/specs/same-specs.ts";
 import { withStopped } from "../../../model/stopped-service.ts";
 import { toTimestamp } from "../../../model/time.ts";
@@ -26,8 +35,8 @@ import { type Failure, hasSpec, runsOnce, serviceOfStep } from "./evaluate-step.
 import { staysForSetup } from "./first-start.ts";
 import { handOverTo } from "./handovers.ts";
 import { assertProgress, assertRelease } from "./invariants.ts";
-import { isAtRest, withCurrentRun } from "./last-run.ts";
 import type { Move } from "./next-move.ts";
+import { hasBegunRun, replacedScript, unstoppedTasksOf } from "./step-runs.ts";
 import type { Writes } from "./writes.ts";
 
 export interface MoveContext {
@@ -84,8 +93,10 @@ export function writeStep(
     const id = newId();
     return { serviceId: id, warnings: writes.createService(tx, id, spec, nowMs) };
   }
-  if (step.action === "STEP_RECORD")
-    return { serviceId, warnings: setSpecWithoutRun(tx, service, spec, isRollback, nowMs) };
+  if (step.action === "STEP_RECORD") {
+    recordSpec(tx, service, spec, { nowMs, cause: isRollback ? "rollback" : "deploy" });
+    return { serviceId, warnings: [] };
+  }
   // `updateService` checks for changed volume drivers, but `rollBackService` does not. So check here, because the
   // earlier release may have used a different driver.
   if (isRollback) checkChangedDrivers(tx, { id: serviceId, spec }, service.spec);
@@ -163,7 +174,9 @@ function specToUndoTo(view: StoreView, step: ReleaseStep, nowMs: number): Servic
   // A retry reruns the current spec, and its undo leaves that spec in place.
   const prefersPreviousSpec =
     isRollingOut && outcome !== "REVISION_COMPLETED" && step.action !== "STEP_RETRY";
-  return (prefersPreviousSpec && stableSpecOf(service)) || service.spec;
+  const stable = prefersPreviousSpec ? stableSpecOf(service) : null;
+  if (stable === null || stable === service.spec) return service.spec;
+  return keptRevision(view, service, stable, revisionHistoryOf(service).target).spec;
 }
 
 function undoAndRecordStep(
@@ -180,8 +193,12 @@ function undoAndRecordStep(
       serviceBeforeUndo && step.before
         ? undoTargetOf(tx, serviceBeforeUndo, step.before, context.nowMs)
         : step.before;
+    const stoppedRun = stopRunOf(tx, release, step);
     const serviceId = undoStep(tx, release, { ...step, before }, context);
     // Each write below changes the service, so it is read again every time.
+    const undone = tx.get("service", serviceId);
+    const marked = undone && withFailedRelease(undone, release.number);
+    if (marked && marked !== undone) tx.update("service", marked);
     // If the service had handed its data over to another service before this release (`wasBarred`), give it up again.
     const serviceToYield = step.wasBarred ? tx.get("service", serviceId) : undefined;
     if (serviceToYield !== undefined)
@@ -195,6 +212,7 @@ function undoAndRecordStep(
     return withStep(release, step, {
       undoneAt,
       serviceId,
+      ...(stoppedRun && { stoppedRun }),
       // `isNotBack` records that the undo could not restore the service.
       ...(hasOtherSpec && { isNotBack: hasOtherSpec }),
       ...(before !== step.before && { keepsImage: true }),
@@ -224,7 +242,7 @@ function undoStep(
   if (action === "STEP_REMOVE" && begunAt !== null && before !== null) {
     reclaimData(before);
     const id = newId();
-    writes.createService(tx, id, before, nowMs);
+    writes.createService(tx, id, before, nowMs, { cause: "undo", endsByItself: step.hadCompleted });
     return id;
   }
   const found = serviceOfStep(tx, step);
@@ -239,24 +257,40 @@ function undoStep(
     return serviceId;
   }
   // A job, or a script that had already completed, gets its spec back without running again.
-  const isOneShot = runsOnce(steps, step) || (step.hadCompleted && isAtRest(tx, service));
-  if (isOneShot) setSpecWithoutRun(tx, service, withCurrentRun(service, before), true, nowMs);
-  else if (action !== "STEP_RETRY" && !sameServiceSpec(before, service.spec))
+  if (runsOnce(steps, step) || replacedScript(tx, step, service)) {
+    const undoesVariables = Boolean(release.origin?.inputs?.basedOn);
+    recordSpec(tx, service, before, { nowMs, cause: "undo", undoesVariables });
+  } else if (action !== "STEP_RETRY" && !sameServiceSpec(before, service.spec))
     writes.rollBackService(tx, service, before, nowMs);
   return serviceId;
 }
 
-// Changes a job's spec without starting a run. The spec version is unchanged, so the orchestrator sees no update.
-function setSpecWithoutRun(
-  tx: Transaction,
-  service: Service,
-  spec: ServiceSpec,
-  isRollback: boolean,
-  nowMs: number,
-): string[] {
-  const write = { ...releaseAuthorship(tx, spec, nowMs), isRollback };
-  tx.update("service", withRecordedSpec(service, spec, rolloutStateOf(tx, service, nowMs), write));
-  return [];
+// Cancels the run that the step has begun, unless it has ended. Returns whether that stops a task.
+function stopRunOf(tx: Transaction, release: Release, step: ReleaseStep): boolean {
+  const service = serviceOfStep(tx, step);
+  if (!service?.spec || !hasBegunRun(tx, release, step, service)) return false;
+  if (decideRun(tx, service, service.spec, { cause: "undo", endsByItself: true }) !== "stop")
+    return false;
+  cancelRun(tx, service, stopReasonOf({ cause: "undo", release: release.number }));
+  return unstoppedTasksOf(tx, step).some(({ desiredState }) => desiredState !== "READY");
+}
+
+// Stores a spec without a run. It is not validated: what it needs may be gone, which matters only to a later run.
+function recordSpec(tx: Transaction, service: Service, spec: ServiceSpec, given: RunWrite): void {
+  const write = { ...releaseAuthorship(tx, spec, given.nowMs), ...given };
+  const { cause, nowMs } = write;
+  const state = rolloutStateOf(tx, service, nowMs);
+  const { author = "", release = 0 } = write;
+  const written = withRecordedSpec(service, spec, state, {
+    nowMs,
+    author,
+    release,
+    isRollback: cause !== "deploy",
+  });
+  // That the spec does not run is settled. Going back may also stop a run that has the newer spec.
+  const question = { cause: "rollback", endsByItself: true } as const;
+  const effect = cause === "deploy" ? "keep" : decideRun(tx, service, spec, question);
+  tx.update("service", withRunEffect(service, written, effect, write));
 }
 
 /** Rolls out a new secret or config version to services outside the release. Throws if one of them cannot use it. */

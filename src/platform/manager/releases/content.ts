@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { failedPrecondition, invalidArgument } from "../../../base/errors.ts";
 import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
+import type { FileSource } from "../../../gen/skep/FileSource.ts";
 import type { NetworkSpec } from "../../../gen/skep/NetworkSpec.ts";
 import type { Release } from "../../../gen/skep/Release.ts";
 import type { ReleaseOrigin } from "../../../gen/skep/ReleaseOrigin.ts";
@@ -17,8 +18,13 @@ import { findRelease, noReleases } from "./retention.ts";
 const objectsMax = 1_000;
 
 /** A secret or config, either with its data or as the id of a stored version. */
-export type FileContent = { readonly table: FileTable; readonly name: string } & (
-  | { readonly spec: FileSpec }
+export type FileContent = {
+  readonly table: FileTable;
+  readonly name: string;
+  /** The deploy's own content is stale, and `spec` has the current one. */
+  readonly isKept?: boolean;
+} & (
+  | { readonly spec: FileSpec; readonly sources?: readonly FileSource[] }
   | { readonly id: string }
 );
 

@@ -12,7 +12,9 @@ import { scheduleOf } from "../../../model/job-schedule.ts";
 import { nameOf } from "../../../model/object-name.ts";
 import { platformAdvice } from "../../../model/platform.ts";
 import { updateReasonOf } from "../../../model/reasons.ts";
+import { completionCondition, isAwaited } from "../../../model/releases.ts";
 import { routesOf } from "../../../model/routes/service-routes.ts";
+import { cancellationOf } from "../../../model/runs/last-run.ts";
 import { isJob } from "../../../model/service-mode.ts";
 import { sameEndpoint, sameTaskSpec } from "../../../model/specs/same-specs.ts";
 import { timestampMs } from "../../../model/time.ts";
@@ -26,7 +28,6 @@ import { suspectRoutes } from "../traffic/evaluate-routes.ts";
 import { allUpAtMs, crashGraceUntilMs } from "./first-start.ts";
 import { excusedSlots } from "./release-terms.ts";
 
-export const completionCondition = "service_completed_successfully";
 export const dependsOnConditions = ["service_started", "service_healthy", completionCondition];
 
 /** A previously broken service must stay up at least this long to count as repaired. */
@@ -70,11 +71,7 @@ export function serviceOfStep(view: StoreView, { serviceId }: ReleaseStep): Serv
 /** Whether the service runs once per deploy: an unscheduled job, or a service whose completion others depend on. */
 export function runsOnce(steps: readonly ReleaseStep[], step: ReleaseStep): boolean {
   if (isJob(step)) return scheduleOf(step) === undefined;
-  return steps.some(({ dependsOn }) =>
-    dependsOn.some(
-      ({ service, condition }) => service === step.name && condition === completionCondition,
-    ),
-  );
+  return isAwaited(steps, step.name);
 }
 
 /** Compares task and endpoint specs only, because the autoscaler or a user may have changed the replica count. */
@@ -171,6 +168,10 @@ function evaluateSlots(
     const untilMs = goal === "stable" ? stableAtMs(service, health, wait) : 0;
     if (wait.nowMs >= untilMs) return { kind: "done" };
     return { kind: "working", untilMs, note: "watching that the tasks keep running" };
+  }
+  if (cancellationOf(service) !== "") {
+    const message = `the run of ${titleOf(service)} was stopped: ${cancellationOf(service)}`;
+    return { kind: "failed", message, taskId: "" };
   }
   if (service.stopped) {
     const message = `service ${nameOf(service)} is stopped; run \`skep stack start\` first`;

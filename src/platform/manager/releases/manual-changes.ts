@@ -36,7 +36,7 @@ export function recordManualChange(
 /** The manual changes that a new release inherits, because it does not overwrite the changed objects. */
 export function carriedChanges(
   releases: readonly Release[],
-  { keptServices, origin, rollbackOptions }: CreateReleaseRequest,
+  { keptServices, origin, isRollback, rollbackOptions }: CreateReleaseRequest,
   { files }: Content,
 ): Pick<Release, "byHand"> {
   // A release from `skep env` (`basedOn` > 0) only changes the given variables in the running specs.
@@ -45,19 +45,12 @@ export function carriedChanges(
     if (basedOn > 0 || rollbackOptions?.retainsChanges) return true;
     // `keptServices` are those that the release leaves unchanged.
     if (kind === "service") return keptServices.includes(name);
-    if (kind === "secret" && rollbackOptions?.retainedSecrets.includes(name)) return true;
-    return !files.some((file) => file.name === name);
+    if (isRollback && rollbackOptions?.values !== "restore") return true;
+    return !files.some((file) => file.name === name && !file.isKept);
   };
   const isFieldUntouched = (field: string) =>
     !changed.some((name) => field.endsWith(`.Env[${name}]`));
-  // Oldest first: the last successful release, and the failed ones after it. The changes that a failed release has
-  // carried over are duplicates.
-  const sinceLastSuccess = releases.slice(0, releases.findIndex(hasSucceeded) + 1).toReversed();
-  const changes = sinceLastSuccess
-    .flatMap(
-      ({ byHand }, index) =>
-        byHand?.changes.filter(({ isCarried }) => index === 0 || !isCarried) ?? [],
-    )
+  const changes = manualChangesSinceDeploy(releases)
     .filter(isUntouched)
     .map((change) => ({
       ...change,
@@ -66,6 +59,18 @@ export function carriedChanges(
     }))
     .filter(({ fields }) => fields.length > 0);
   return changes.length === 0 ? {} : { byHand: trimChanges(changes) };
+}
+
+/** The manual changes that no release has overwritten, oldest first. `releases` are the stack's, newest first. */
+export function manualChangesSinceDeploy(releases: readonly Release[]): HandChange[] {
+  // The last successful release, and the failed ones after it. The changes that those have carried over are duplicates.
+  return releases
+    .slice(0, releases.findIndex(hasSucceeded) + 1)
+    .toReversed()
+    .flatMap(
+      ({ byHand }, index) =>
+        byHand?.changes.filter(({ isCarried }) => index === 0 || !isCarried) ?? [],
+    );
 }
 
 function trimChanges(changes: HandChange[]): { changes: HandChange[] } {

@@ -14,6 +14,7 @@ import {
   waitOfStep,
 } from "./evaluate-step.ts";
 import { stoppedEarly } from "./handovers.ts";
+import { heldUntilMs } from "./step-runs.ts";
 
 /** How long an undo waits for the failed task's log to be read, in case its node does not respond. */
 const logWaitMs = 10_000;
@@ -104,6 +105,10 @@ export function gatesOf(
       return [];
     // A rollback runs no job, so it waits for none.
     if (rollbackTo > 0 && runsOnce(steps, dependency)) return [];
+    // Nor does `skep env` wait for a run that it has not begun.
+    const isLeftAlone =
+      dependency.action === "STEP_KEEP" && (runsOnce(steps, dependency) || service.lastRun);
+    if (isLeftAlone && release.origin?.inputs?.basedOn) return [];
     const sinceMs = dependency.begunAt ? timestampMs(dependency.begunAt) : lastProgressMs;
     const wait = { ...waitOfStep(view, release, dependency, nowMs), sinceMs };
     return { service: name, verdict: evaluateGoal(view, service, condition, wait) };
@@ -126,16 +131,22 @@ function nextUndo(release: Release, view: StoreView, nowMs: number): Move {
   const { steps, failure } = release;
   const pending = steps.filter(({ begunAt, undoneAt }) => begunAt && !undoneAt);
   // A step that has upgraded a database is only undone once it is clear whether the new image runs.
-  const undoableAtMs = pending.map((step) => upgradeDecidedAtMs(view, release, step, nowMs));
-  const waitsUntilMs = Math.min(...undoableAtMs.filter((atMs) => atMs > nowMs));
+  // Likewise, a run keeps the services that it depends on until it has ended.
+  const heldByRuns = heldUntilMs(view, release);
+  const undoableAtMs = pending.map((step) =>
+    Math.max(upgradeDecidedAtMs(view, release, step, nowMs), heldByRuns.get(step.name) ?? 0),
+  );
+  const waitsUntilMs = Math.min(
+    ...[...undoableAtMs, ...heldByRuns.values()].filter((atMs) => atMs > nowMs),
+  );
   const step =
     pending.findLast((_, index) => (undoableAtMs[index] ?? 0) <= nowMs) ??
     stoppedEarly(view, release);
   // Meanwhile, keep undoing other steps, except for services that may have given the database their ports or data:
   // removed ones, and those stopped before their step began.
-  const isWaitingForDatabase = Number.isFinite(waitsUntilMs);
+  const isWaiting = Number.isFinite(waitsUntilMs);
   const canUndoMeanwhile = step?.begunAt && step.action !== "STEP_REMOVE";
-  if (isWaitingForDatabase && !canUndoMeanwhile) return { kind: "wait", untilMs: waitsUntilMs };
+  if (isWaiting && !canUndoMeanwhile) return { kind: "wait", untilMs: waitsUntilMs };
   const untilMs = timestampMs(failure?.at) + logWaitMs;
   const needsLog = failure !== null && failure.taskId !== "" && !failure.isLogRead;
   // Removing a service also removes its tasks' logs.

@@ -1,3 +1,4 @@
+import { temporaryRunIn } from "../../../api/syntax/temporary-label.ts";
 import { must } from "../../../base/assert.ts";
 import { ClusterError, failedPrecondition, isClusterError } from "../../../base/errors.ts";
 import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
@@ -8,16 +9,23 @@ import type { ServiceSpec, ServiceSpecInput } from "../../../gen/skep/ServiceSpe
 import type { StepAction } from "../../../gen/skep/StepAction.ts";
 import { filesOf, fileTables } from "../../../manager/common/file-references.ts";
 import { nodesOf } from "../../../manager/orchestrator/node-list.ts";
-import { isPaused } from "../../../manager/orchestrator/update-status.ts";
+import type { WriteCause } from "../../../manager/orchestrator/runs/plan-run.ts";
+import {
+  decideRun,
+  type RunQuestion,
+  runStateOf,
+} from "../../../manager/orchestrator/runs/run-facts.ts";
+import { rollsBackAsServer } from "../../../manager/orchestrator/runs/workers.ts";
+import { awaitsPerson, isPaused } from "../../../manager/orchestrator/update-status.ts";
 import { stayingTasks } from "../../../manager/orchestrator/updates/staying-tasks.ts";
 import { withAutoscaledReplicas } from "../../../model/autoscale.ts";
 import { withFollowedTag } from "../../../model/images/followed-tag.ts";
 import { withStoredLogin } from "../../../model/images/stored-login.ts";
 import { scheduleOf } from "../../../model/job-schedule.ts";
 import { hasSucceeded, stackOfSpec } from "../../../model/releases.ts";
-import { desiredReplicas, isJob, serviceModeOf } from "../../../model/service-mode.ts";
+import { desiredReplicas, serviceModeOf } from "../../../model/service-mode.ts";
 import { withPreviewedSpec } from "../../../model/specs/revisions.ts";
-import { sameEndpoint, sameRuntimeSpec, sameServiceSpec } from "../../../model/specs/same-specs.ts";
+import { sameServiceSpec } from "../../../model/specs/same-specs.ts";
 import { messageCodec } from "../../../rpc/load-proto.ts";
 import type { StoreView, Transaction } from "../../../store/store-view.ts";
 import { jointDuplicates } from "../data/volumes/joint-duplicates.ts";
@@ -27,8 +35,7 @@ import { type MoveContext, writeStep } from "./apply-move.ts";
 import type { Content } from "./content.ts";
 import { runsOnce } from "./evaluate-step.ts";
 import { isStoppedByHandover } from "./handovers.ts";
-import { mustHoldRun } from "./job-versions.ts";
-import { hasRunToEnd, isAtRest, lastRunOf, ranOtherSpec, withCurrentRun } from "./last-run.ts";
+import { hasRunToEnd, lastRunOf } from "./last-run.ts";
 import { checkOwner, type Objects, withObjectIds } from "./put-objects.ts";
 
 const codec = messageCodec<ServiceSpecInput, ServiceSpec>("ServiceSpec");
@@ -42,33 +49,32 @@ export function serviceSteps(
 ): ReleaseStep[] {
   // A release from `skep env` is based on the running one, and only changes variables.
   const changesVariables = Boolean(request.origin?.inputs?.basedOn);
+  const forwardCause = changesVariables ? "variables" : "deploy";
+  const cause = request.isRollback ? "rollback" : forwardCause;
   return content.services.flatMap((desired): ReleaseStep | [] => {
     const service = view.byName("service", desired.name);
     checkOwner(request.stack, "service", service?.spec);
     const isStoredSpec =
       request.isRollback || changesVariables || request.untouchedServices.includes(desired.name);
     const specWithIds = withObjectIds(view, must(desired.spec, "the spec"), objects, isStoredSpec);
-    const isOneShot =
+    const endsByItself =
       runsOnce(content.services, desired) ||
-      (content.completed.includes(desired.name) && (!service || isAtRest(view, service)));
-    const isHeld =
-      changesVariables &&
-      service !== undefined &&
-      mustHoldRun(view, service, specWithIds, isOneShot);
-    const mustNotRun = isHeld || (isOneShot && request.isRollback);
-    const target = service && mustNotRun ? withCurrentRun(service, specWithIds) : specWithIds;
+      (content.completed.includes(desired.name) &&
+        !(service && rollsBackAsServer(view, service, specWithIds)));
     // The round trip through the codec normalizes the spec to its stored form.
-    const spec = codec.decode(codec.encode(service ? withRuntimeState(service, target) : target));
+    const spec = codec.decode(
+      codec.encode(service ? withRuntimeState(service, specWithIds) : specWithIds),
+    );
     checkFiles(view, spec);
     // A rollback does not recreate a removed job, since that would run it, or a removed service that the request skips.
-    const staysGone = isOneShot || request.untouchedServices.includes(desired.name);
+    const staysGone = endsByItself || request.untouchedServices.includes(desired.name);
     if (service === undefined && staysGone && request.isRollback) return [];
     const isSkipped = service !== undefined && request.keptServices.includes(desired.name);
     const staysStopped = changesVariables && service?.stopped;
     const isLeftAlone = isSkipped || (staysStopped && sameServiceSpec(spec, service.spec));
     const action = isLeftAlone
       ? "STEP_KEEP"
-      : actionFor(view, service, spec, { isOneShot, mustNotRun, isRollback: request.isRollback });
+      : actionFor(view, service, spec, { cause, endsByItself });
     const image = spec.task?.container?.image ?? "";
     const before = action === "STEP_KEEP" ? null : (service?.spec ?? null);
     return {
@@ -81,8 +87,7 @@ export function serviceSteps(
       image,
       action,
       before,
-      ...(service && notesForDiff(view, service, spec, action)),
-      ...(isHeld && action === "STEP_RECORD" && { ranOtherSpec: true }),
+      ...(service && notesForDiff(view, service, spec, action, cause)),
       serviceId: service?.id ?? "",
     };
   });
@@ -108,6 +113,8 @@ export function otherServices(
     const name = before?.annotations?.name ?? "";
     if (pendingDelete || stackOfSpec(before) !== stack || desiredNames.has(name.toLowerCase()))
       continue;
+    // The leader removes the temporary service of a one-off command, which may still be running.
+    if (temporaryRunIn(before?.annotations?.labels)) continue;
     if (prune === "all" || (prune === "released" && released.has(name))) {
       const emptyStep = { spec: null, image: "", buildKey: "", dependsOn: [] };
       removals.push({
@@ -178,9 +185,20 @@ function releasedNames(view: StoreView, releases: readonly Release[]): Set<strin
   );
 }
 
-function notesForDiff(view: StoreView, service: Service, spec: ServiceSpec, action: StepAction) {
+function notesForDiff(
+  view: StoreView,
+  service: Service,
+  spec: ServiceSpec,
+  action: StepAction,
+  cause: WriteCause,
+) {
   if (action === "STEP_UPDATE" && keepsTasks(view, service, spec)) return { keepsTasks: true };
-  return action === "STEP_RETRY" && ranOtherSpec(view, service) ? { ranOtherSpec: true } : {};
+  const ranOtherSpec =
+    action === "STEP_RETRY"
+      ? service.lastRun &&
+        (service.lastRun.isOtherVersion || runStateOf(view, service) === "completed")
+      : action === "STEP_RECORD" && cause === "variables" && service.lastRun?.isOtherVersion;
+  return ranOtherSpec ? { ranOtherSpec: true } : {};
 }
 
 function initialStepState(view: StoreView, service: Service | undefined) {
@@ -203,7 +221,7 @@ function actionFor(
   view: StoreView,
   service: Service | undefined,
   spec: ServiceSpec,
-  { isOneShot, mustNotRun, isRollback }: Record<"isOneShot" | "mustNotRun" | "isRollback", boolean>,
+  question: RunQuestion,
 ): StepAction {
   if (service === undefined) return "STEP_CREATE";
   if (serviceModeOf(spec) !== serviceModeOf(service.spec)) {
@@ -212,29 +230,19 @@ function actionFor(
     throw failedPrecondition(message);
   }
   const isSame = sameServiceSpec(spec, service.spec);
-  if (mustNotRun) return isSame && !service.stopped ? "STEP_KEEP" : "STEP_RECORD";
-  if (!isSame) return isOneShot && hasDoneWork(view, service, spec) ? "STEP_RECORD" : "STEP_UPDATE";
-  // The spec is unchanged, so the only question is whether the service must run again.
-  const { failed, givenUp, completed, wanted } = lastRunOf(view, service);
-  const isStuck = isOneShot ? failed !== undefined : givenUp !== undefined || isPaused(service);
-  if (isStuck || isStoppedByHandover(service)) return "STEP_RETRY";
-  if (!isRollback && ranOtherSpec(view, service)) return "STEP_RETRY";
+  // The step of a scheduled job is like that of a service without tasks.
+  const effect = scheduleOf({ spec }) ? "update" : decideRun(view, service, spec, question);
+  const mustGetDataBack = isSame && isStoppedByHandover(service);
+  if (effect === "run" || (mustGetDataBack && question.cause === "deploy"))
+    return isSame ? "STEP_RETRY" : "STEP_UPDATE";
+  if (effect !== "update") return isSame && !service.stopped ? "STEP_KEEP" : "STEP_RECORD";
+  if (!isSame) return "STEP_UPDATE";
+  // The spec is unchanged, so the only question is whether the service must be started again.
+  const { givenUp, completed, wanted } = lastRunOf(view, service);
+  const isStuck = givenUp !== undefined || isPaused(service) || awaitsPerson(service);
+  if (isStuck || mustGetDataBack) return "STEP_RETRY";
   if (!service.stopped) return "STEP_KEEP";
-  // Work that was done before the stop is not repeated.
   return completed >= wanted ? "STEP_RECORD" : "STEP_RETRY";
-}
-
-// Whether a job has already completed the same work. Any update would rerun it, even one that changes no container.
-function hasDoneWork(view: StoreView, service: Service, spec: ServiceSpec): boolean {
-  const previous = service.spec;
-  const isSameWork =
-    sameRuntimeSpec(spec.task, previous?.task) &&
-    sameEndpoint(spec.endpoint, previous?.endpoint) &&
-    spec.replicatedJob?.totalCompletions === previous?.replicatedJob?.totalCompletions;
-  if (!isJob(service) || scheduleOf(service) || !isSameWork || ranOtherSpec(view, service))
-    return false;
-  const { completed, wanted } = lastRunOf(view, { ...service, spec });
-  return completed >= wanted;
 }
 
 function keepsTasks(view: StoreView, service: Service, spec: ServiceSpec): boolean {

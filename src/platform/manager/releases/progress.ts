@@ -2,6 +2,8 @@ import type { Release } from "../../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { StepProgress } from "../../../gen/skep/StepProgress.ts";
+import { returnsAsWorker } from "../../../manager/orchestrator/runs/workers.ts";
+import { shouldRun } from "../../../manager/orchestrator/task-queries.ts";
 import { updateReasonOf } from "../../../model/reasons.ts";
 import { awaitsFallback } from "../../../model/specs/spec-history.ts";
 import { timestampMs } from "../../../model/time.ts";
@@ -10,6 +12,7 @@ import { retainedImageText } from "./databases.ts";
 import { evaluateGoal, runsOnce, serviceOfStep, type Verdict } from "./evaluate-step.ts";
 import { lastRunOf } from "./last-run.ts";
 import { evaluateStepIfStarted, gatesOf } from "./next-move.ts";
+import { mayFinishUntilMs, stopsUntilMs, unstoppedTasksOf } from "./step-runs.ts";
 
 /** The progress of each service that a release changes. After a failure, the progress of undoing those changes. */
 export function progressOf(release: Release, view: StoreView, nowMs: number): StepProgress[] {
@@ -58,9 +61,14 @@ function undoProgress(
   view: StoreView,
   nowMs: number,
 ): StepProgress[] {
+  const ofRun = runVerdictOf(release, step, view, nowMs);
+  if (ofRun !== undefined) return [{ ...toProgress(step, view, ofRun.verdict), note: ofRun.note }];
   const service = serviceOfStep(view, step);
-  const undoRestartsTasks =
-    step.action === "STEP_UPDATE" && !runsOnce(release.steps, step) && !step.hadCompleted;
+  // A removed job is restored without a run.
+  if (service?.lastRun?.cancellation) return [];
+  const isWorker = service && returnsAsWorker(view, service, service.spec);
+  const isScript = runsOnce(release.steps, step) || (step.hadCompleted && !isWorker);
+  const undoRestartsTasks = step.action === "STEP_UPDATE" && !isScript;
   if (service === undefined || step.undoneAt === null || service.stopped) return [];
   // A created service that outlives the undo was left running on purpose, since it may be initializing its data.
   if (step.action === "STEP_CREATE")
@@ -80,6 +88,27 @@ function undoProgress(
   return [
     progress.state === "done" ? { ...progress, note: incompleteUndoNote(step, service) } : progress,
   ];
+}
+
+// Describes a run that may still finish, or that the undo has stopped.
+function runVerdictOf(release: Release, step: ReleaseStep, view: StoreView, nowMs: number) {
+  const working = (note: string) => ({
+    verdict: { kind: "working", untilMs: nowMs, note } as const,
+    note,
+  });
+  if (mayFinishUntilMs(view, release, step) > nowMs)
+    return working(
+      `its run may finish first; \`skep stack rollback ${release.stack} --cancel ${release.number}\` stops it`,
+    );
+  if (!step.stoppedRun) return undefined;
+  const isUndoing = release.state === "RELEASE_UNDOING";
+  if (isUndoing && stopsUntilMs(view, step) > nowMs) return working("stopping its run");
+  const isUnconfirmed = unstoppedTasksOf(view, step).some((task) => !shouldRun(task));
+  const fate = isUnconfirmed
+    ? "was told to stop, but its node has not confirmed that"
+    : "was stopped";
+  const note = `the run of ${step.name} ${fate}, and its work may be half done`;
+  return { verdict: { kind: "done" } as const, note };
 }
 
 // Explains why an undone service is not running its previous version. "" if it is.

@@ -19,7 +19,7 @@ import { stackOfSpec } from "../../../model/releases.ts";
 import { filesOfRoutes } from "../../../model/routes/route-options.ts";
 import { routesOf } from "../../../model/routes/service-routes.ts";
 import type { StoreView, Transaction } from "../../../store/store-view.ts";
-import { makeCurrent, putVersion } from "../stacks/file-versions/versions.ts";
+import { putVersion, restoreVersion } from "../stacks/file-versions/versions.ts";
 import { type Content, type FileContent, withNetworks } from "./content.ts";
 import type { Writes } from "./writes.ts";
 
@@ -170,10 +170,11 @@ function putFile(tx: Transaction, file: FileContent, context: PutContext): Relea
   };
   if ("spec" in file) {
     const newId = () => idOf(`${table}/${name}`);
-    const { id, outcome } = putVersion(tx, table, file.spec, { nowMs, newId });
+    const { id, outcome } = putVersion(tx, table, file.spec, { nowMs, newId }, file.sources);
     return result(id, outcome);
   }
   // Ignore a version that a user has removed. If a service needs it, that service's step is rejected later.
-  const isChanged = tx.get(table, file.id) !== undefined && makeCurrent(tx, table, file.id, nowMs);
+  const isChanged =
+    tx.get(table, file.id) !== undefined && restoreVersion(tx, table, file.id, nowMs);
   return result(file.id, isChanged ? "changed" : "unchanged");
 }

@@ -1,92 +1,229 @@
-import { invalidArgument } from "../../../base/errors.ts";
+import { filesTargetOf } from "../../../api/syntax/project-files/marks.ts";
+import { buildFilesName } from "../../../api/syntax/project-files/path-names.ts";
 import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
+import type { Release } from "../../../gen/skep/Release.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
-import type { FileTable } from "../../../manager/common/file-references.ts";
+import { withFileIds } from "../../../manager/common/file-references.ts";
 import {
-  type FileSpec,
-  fileTables,
-  withFileIds,
-  withPlaceholderFileIds,
-} from "../../../manager/common/file-references.ts";
+  changesSince,
+  keptInputs,
+  todaysValues,
+  withRemovedValues,
+  withValuesOf,
+} from "../../../manager/kept-values/kept-inputs.ts";
+import {
+  returningNames,
+  withContainer,
+  withTodaysSecrets,
+  withTodaysValues,
+} from "../../../manager/kept-values/kept-spec.ts";
+import {
+  type KeptValues,
+  keptConfig,
+  keptValuesOf,
+} from "../../../manager/kept-values/kept-text.ts";
+import { keptNotes, type ValueNames } from "../../../manager/kept-values/notes.ts";
+import {
+  allValuesOf,
+  noValues,
+  type ValueChange,
+  type ValueSources,
+} from "../../../manager/kept-values/value-changes.ts";
+import { isDatabase } from "../../../model/database.ts";
 import { specName } from "../../../model/object-name.ts";
-import { stackOfSpec } from "../../../model/releases.ts";
-import { validateServiceSpec } from "../../../model/validate/service.ts";
+import { hasSucceeded, releasesOf } from "../../../model/releases.ts";
 import type { StoreView } from "../../../store/store-view.ts";
-import { withoutChangedFileIds } from "../stacks/variables/based-request.ts";
-import { withChangedNetworks } from "../stacks/variables/changed-networks.ts";
-import type { Content } from "./content.ts";
+import { withClientOverrides } from "./client-overrides.ts";
+import type { Content, FileContent } from "./content.ts";
+import { manualChangesSinceDeploy } from "./manual-changes.ts";
 
-type StackObjectSpec = Parameters<typeof stackOfSpec>[0];
+export interface KeptContent {
+  readonly content: Content;
+  readonly kept: ValueNames;
+  readonly returning: ValueNames;
+  /** The configs that keep a manual change. */
+  readonly configs: readonly string[];
+  readonly values: KeptValues;
+}
 
-/**
- * Overlays a rollback's contents with the specs that the client sent. Those carry the current values of variables, or
- * the manual edits to services that `--keep-changes` preserves.
- */
-export function withClientOverrides(content: Content, request: CreateReleaseRequest): Content {
-  const { inputs, compose = "" } = request.origin ?? {};
-  if (!request.isRollback || !(inputs || request.rollbackOptions)) return content;
-  const checkStackLabel = (spec: StackObjectSpec): void => {
-    if (stackOfSpec(spec) !== request.stack)
-      throw invalidArgument(`${specName(spec)} lacks the label of stack ${request.stack}`);
-  };
-  const findByName = <T extends StackObjectSpec>(specs: readonly T[], name: string) => {
-    const found = specs.find((spec) => spec?.annotations?.name === name);
-    if (found) checkStackLabel(found);
-    return found;
-  };
-  const specs = request.services.map(({ spec }) => spec);
-  const services = content.services.map((step) => {
-    const override = findByName(specs, step.name);
-    if (!override) return step;
-    validateServiceSpec(withPlaceholderFileIds(override));
-    const spec = withoutChangedFileIds(override, request);
+/** Whether a rollback keeps today's values, restores the earlier ones, or keeps them unless nothing else differs. */
+export function valuesModeOf({ rollbackOptions, origin }: CreateReleaseRequest): string {
+  const { values, retainsChanges, retainedSecrets = [] } = rollbackOptions ?? {};
+  // The previous release's client names no mode, and sends these only if its user has chosen to keep something.
+  return (
+    values || (retainsChanges || retainedSecrets.length > 0 || origin?.inputs ? "keep" : "auto")
+  );
+}
+
+/** The contents of a rollback, from those of the `earlier` release and what the request sends and asks for. */
+export function rollbackContentOf(
+  view: StoreView,
+  request: CreateReleaseRequest,
+  earlier: Content,
+  releases: readonly Release[],
+): { readonly content: Content; readonly warnings: string[] } {
+  const { stack, origin } = request;
+  if (valuesModeOf(request) === "restore")
     return {
-      ...step,
-      spec,
-      buildKey: spec.task?.container?.image === step.image ? step.buildKey : "",
+      content: withRestoredStore(view, stack, withClientOverrides(earlier, request)),
+      warnings: [],
     };
-  });
-  const networks = request.networks.filter(({ annotations }) => annotations);
-  for (const network of networks) checkStackLabel(network);
+  const { kept, returning, configs } = withTodaysContent(view, stack, earlier, releases);
+  // The client computes a secret from its variable, which may be older than the secret's last update.
+  const secrets = request.secrets.filter((spec) => !kept.secrets.includes(specName(spec)));
+  const sent = withClientOverrides(earlier, { ...request, secrets });
+  const { content } = withTodaysContent(view, stack, { ...sent, origin: earlier.origin }, releases);
+  const { today, imageVariables } = valuesToKeep(view, stack, earlier);
+  const complete = origin?.inputs ? { ...content, origin: sent.origin } : content;
   return {
-    ...content,
-    origin: content.origin && { ...content.origin, ...(inputs && { inputs, compose }) },
-    services,
-    networks: withChangedNetworks(
-      content.networks.map((spec) => ({ spec })),
-      networks,
-      services,
-    ),
-    files: content.files.map((file) => {
-      const { table, name } = file;
-      const spec = findByName<FileSpec>(request[`${table}s`], name);
-      return spec ? { table, name, spec } : file;
-    }),
+    content: imageVariables.length > 0 ? storing(complete, imageVariables, today) : complete,
+    warnings: [
+      ...keptNotes(kept, returning, `skep rollback ${stack} --to ${earlier.rollbackTo}`),
+      ...imageVariables.map(
+        (name) => `the stored ${name} goes back too, because it selects an image`,
+      ),
+      ...configs.map((name) => `the rollback keeps config ${name}, which was changed by hand`),
+    ],
   };
 }
 
-/** Adjusts a rollback so that the selected secrets and configs keep their current versions. */
-export function withRetainedFiles(
+/** Gives the contents of an earlier release today's secrets and stored values, and the configs changed by hand. */
+export function withTodaysContent(
   view: StoreView,
-  content: Content,
-  { rollbackOptions: options }: CreateReleaseRequest,
-): Content {
-  if (!options) return content;
-  const currentId = (table: FileTable, name: string) => {
-    const names = table === "secret" ? options.retainedSecrets : options.retainedConfigs;
-    return names.includes(name) ? view.byName(table, name)?.id : undefined;
+  stack: string,
+  earlier: Content,
+  releases: readonly Release[],
+): KeptContent {
+  const { origin } = earlier;
+  const inputs = origin?.inputs ?? noValues;
+  const { today } = valuesToKeep(view, stack, earlier);
+  const values = keptValuesOf(changesSince(inputs, today), inputs, today);
+  const { sources, removed } = withRemovedValues(view, stack, inputs, today);
+  const newest = keptValuesOf(changesSince(inputs, sources), inputs, sources);
+  const kept = { secrets: [] as string[], variables: [] as string[] };
+  const returning = { secrets: [] as string[], variables: [] as string[] };
+  const note = (names: readonly string[]) => {
+    for (const name of names) (removed.includes(name) ? returning : kept).variables.push(name);
   };
-  const withCurrent = (spec: ServiceSpec, table: FileTable) =>
-    withFileIds(spec, table, ([id, name]) => currentId(table, name) ?? id);
-  return {
-    ...content,
-    services: content.services.map((step) => ({
+  const configs: string[] = [];
+  const edited = manualChangesSinceDeploy(releases).filter(({ kind }) => kind === "config");
+  const code = codeSecretsOf(stack, earlier);
+  const files = earlier.files.map((file): FileContent => {
+    const { table, name } = file;
+    const current = view.byName(table, name);
+    if (!("id" in file) || (table === "secret" && code.has(name))) return file;
+    if (table === "config" && !(current && edited.some((change) => change.name === name))) {
+      const spec = view.get(table, file.id)?.spec;
+      if (!spec) return file;
+      const { text, names } = keptConfig(spec.data, current?.spec?.data, newest);
+      if (names.length === 0) return file;
+      note(names);
+      return { table, name, spec: { ...spec, data: Buffer.from(text) } };
+    }
+    if (current === undefined && view.get(table, file.id)) returning.secrets.push(name);
+    if (current === undefined || current.id === file.id) return file;
+    (table === "secret" ? kept.secrets : configs).push(name);
+    return { table, name, id: current.id };
+  });
+  const services = earlier.services.map((step) => {
+    if (step.spec === null) return step;
+    const running = view.byName("service", step.name)?.spec;
+    const secrets = withTodaysSecrets(view, withSuccessors(step.spec, running, kept), running);
+    const { spec, names } = withTodaysValues(secrets.spec, running, newest, true);
+    kept.secrets.push(...secrets.names);
+    note(names);
+    returning.variables.push(...returningNames(spec, running, values));
+    // A reference without an id gets the release's version.
+    const isReplaced = (name: string) =>
+      configs.includes(name) || files.some((file) => file.name === name && "spec" in file);
+    return {
       ...step,
-      spec: step.spec && fileTables.reduce(withCurrent, step.spec),
-    })),
-    files: content.files.map((file) => {
-      const id = currentId(file.table, file.name);
-      return id === undefined ? file : { table: file.table, name: file.name, id };
-    }),
+      spec: withFileIds(spec, "config", ([id, name]) => (isReplaced(name) ? "" : id)),
+    };
+  });
+  const content = {
+    ...earlier,
+    origin: origin?.inputs ? { ...origin, inputs: keptInputs(origin.inputs, sources) } : origin,
+    services,
+    files,
   };
+  return { content, kept, returning, configs, values };
+}
+
+// Makes a rollback write the earlier release's variables to the store once it has succeeded, so that they last.
+function withRestoredStore(view: StoreView, stack: string, earlier: Content): Content {
+  const inputs = earlier.origin?.inputs;
+  if (!inputs) return earlier;
+  const today = todaysValues(view, stack);
+  const applied = releasesOf(view, stack).find(hasSucceeded)?.origin?.inputs ?? noValues;
+  const undone = changesSince(inputs, applied).map(({ name }) => name);
+  // A value that no release has applied yet is not part of what the rollback undoes.
+  const pending = changesSince(applied, today).flatMap(({ name, value }) =>
+    value === undefined || undone.includes(name) ? [] : name,
+  );
+  const staying = [...pending, ...valuesToKeep(view, stack, earlier).databaseVariables];
+  const changed = Object.keys({ ...applied.stored, ...inputs.stored }).filter(
+    (name) => today.stored[name] !== inputs.stored[name] && !staying.includes(name),
+  );
+  return storing(earlier, changed, withValuesOf(inputs, today, staying));
+}
+
+// Makes a release store these files, and its own single values of the `changed` variables.
+function storing(content: Content, changed: string[], { imports }: ValueSources): Content {
+  const { origin } = content;
+  if (!origin?.inputs) return content;
+  const nextImports = { files: imports?.files ?? [], marks: imports?.marks ?? {}, replaced: [] };
+  return { ...content, origin: { ...origin, inputs: { ...origin.inputs, changed, nextImports } } };
+}
+
+// A stored variable that selects an image is code. It goes back in the store too, or the next deploy would bring the
+// image again. That of a database never does, or the next deploy would be a downgrade.
+function valuesToKeep(view: StoreView, stack: string, { origin, services }: Content) {
+  const [inputs, today] = [origin?.inputs ?? noValues, todaysValues(view, stack)];
+  const { changes, refersTo } = keptValuesOf(changesSince(inputs, today), inputs, today);
+  const wasStored = allValuesOf({ ...inputs, files: [] }).map(([name]) => name);
+  const imageOf = (spec: ServiceSpec | null) => spec?.task?.container?.image ?? "";
+  const selectedBy = ({ earlier, value }: ValueChange) =>
+    services.flatMap(({ name, spec }) => {
+      const running = view.byName("service", name)?.spec ?? null;
+      const [from, to] = [imageOf(spec), imageOf(running)];
+      const isSelected =
+        earlier && value && from !== to && from.includes(earlier) && to.includes(value);
+      return isSelected ? [running] : [];
+    });
+  const databaseVariables = changes.flatMap((change) =>
+    selectedBy(change).some(isDatabase) ? change.name : [],
+  );
+  const imageVariables = changes
+    .filter((change) => refersTo(change.name, "image") && selectedBy(change).length > 0)
+    .map(({ name }) => name)
+    .filter((name) => wasStored.includes(name) && !Object.hasOwn(inputs.shell, name))
+    .filter((name) => !databaseVariables.includes(name));
+  return { today: withValuesOf(today, inputs, imageVariables), imageVariables, databaseVariables };
+}
+
+// The secrets that carry the project's files.
+function codeSecretsOf(stack: string, { services }: Content): Set<string> {
+  const mounted = services
+    .flatMap(({ spec }) => spec?.task?.container?.secrets ?? [])
+    .flatMap(({ file, secretName }) => (filesTargetOf(file?.name) ? secretName : []));
+  return new Set([buildFilesName(stack), ...mounted]);
+}
+
+// Swarm's way to rotate a secret is to mount another one at the same target.
+function withSuccessors(
+  spec: ServiceSpec,
+  running: ServiceSpec | null | undefined,
+  kept: { readonly secrets: string[] },
+): ServiceSpec {
+  return withContainer(spec, ({ secrets }) => ({
+    secrets: secrets.map((reference) => {
+      const target = reference.file?.name;
+      const successor = running?.task?.container?.secrets.find(({ file }) => file?.name === target);
+      if (!successor || successor.secretName === reference.secretName || filesTargetOf(target))
+        return reference;
+      kept.secrets.push(successor.secretName);
+      return { ...reference, secretId: successor.secretId, secretName: successor.secretName };
+    }),
+  }));
 }

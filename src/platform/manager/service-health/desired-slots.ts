@@ -13,6 +13,7 @@ import {
 import { keepsTasks } from "../../../manager/orchestrator/task-queries.ts";
 import { matchesConstraints, parseConstraint } from "../../../model/constraint.ts";
 import { isRouted } from "../../../model/routes/service-routes.ts";
+import { withSpecOfRun } from "../../../model/runs/last-run.ts";
 import { isGlobal, isGlobalJob, isJob } from "../../../model/service-mode.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import type { Cause } from "./fault.ts";
@@ -26,8 +27,8 @@ export interface DesiredSlots {
 /**
  * The slots that should have a task. Limited to the current run for a job, and to eligible nodes for a global service.
  */
-export function desiredSlots(view: StoreView, service: Service): DesiredSlots {
-  const nodes = nodesOf(view);
+export function desiredSlots(view: StoreView, stored: Service): DesiredSlots {
+  const [service, nodes] = [withSpecOfRun(stored), nodesOf(view)];
   const all = view.tasksOfService(service.id);
   const tasks = splitByIteration(service, all).current;
   const slots = slotsOf(service, tasks, nodes, slotKeysOf(service));

@@ -13,7 +13,7 @@ import {
   specVersionOf,
 } from "../../../manager/orchestrator/task-queries.ts";
 import { isPaused, isRollback, isUpdating } from "../../../manager/orchestrator/update-status.ts";
-import { awaitsFirstRun } from "../../../model/job-schedule.ts";
+import { awaitsFirstRun, scheduleOf } from "../../../model/job-schedule.ts";
 import { updateReasonOf } from "../../../model/reasons.ts";
 import { releasesOf, stackOfSpec } from "../../../model/releases.ts";
 import { isJob } from "../../../model/service-mode.ts";
@@ -123,6 +123,8 @@ function healthOf(
   crashed: Task | undefined,
 ): Health {
   if (service.stopped || wasRevertedWithoutRun(view, service)) return { state: "stopped" };
+  if (service.lastRun?.cancellation && count(verdicts, "completed") < wanted)
+    return { state: scheduleOf(service) ? "scheduled" : "stopped" };
   if (crashed !== undefined) {
     return {
       state: "crashing",

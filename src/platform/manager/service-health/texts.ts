@@ -1,9 +1,15 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { endedByItself, observedState } from "../../../manager/orchestrator/task-queries.ts";
-import { isUpdating, startedAtMs } from "../../../manager/orchestrator/update-status.ts";
+import {
+  awaitsPerson,
+  isUpdating,
+  startedAtMs,
+} from "../../../manager/orchestrator/update-status.ts";
+import { nameOf } from "../../../model/object-name.ts";
 import { updateReasonOf } from "../../../model/reasons.ts";
 import { isJob } from "../../../model/service-mode.ts";
+import { pauseAdvice } from "../../../model/specs/pause-advice.ts";
 import { timestampMs } from "../../../model/time.ts";
 import { hostnameOf } from "../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../store/store-view.ts";
@@ -67,6 +73,9 @@ export function updateFaultText(view: StoreView, service: Service, health: Servi
   const badResponseText =
     reason?.kind === "bad-answers" && `task ${fault.taskId} answered ${reason.detail}`;
   const failure = badResponseText ? undefined : failureText(view, service, fault.taskId);
+  if (fault.kind === "paused") return `${sentence(message, failure)}; ${pauseAdvice(service)}`;
+  if (fault.kind === "rolled-back" && awaitsPerson(service))
+    return `${sentence(message, failure)}; to accept the version that runs, run \`skep service update ${nameOf(service)}\``;
   if (fault.kind !== "rolled-back" || reason?.kind === "rollback-failed")
     return sentence(message, failure);
   return sentence("its update has failed and was rolled back", badResponseText || failure);

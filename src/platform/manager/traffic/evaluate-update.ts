@@ -11,6 +11,7 @@ import {
 import { startedAtMs } from "../../../manager/orchestrator/update-status.ts";
 import { canaryPercentOf } from "../../../model/canary.ts";
 import { updateConfigOf } from "../../../model/defaults.ts";
+import { currentRevisionOf } from "../../../model/specs/revisions.ts";
 import { countedResponses } from "./counted-responses.ts";
 import { suspectVersion } from "./suspect-version.ts";
 import type { Suspicion } from "./suspicion.ts";
@@ -160,7 +161,7 @@ export function evaluateUpdate(
       slots.some(({ clean: upToDateTasks }) => upToDateTasks.length > 0) ||
       fresh.some((task) => upAtMs(task) > 0);
     const name = service.spec?.annotations?.name;
-    const waitsFor = `the canary gets ${canaryPercent}% of the requests until it has answered ${passRequests} well; \`skep service resume ${name}\` goes on without that`;
+    const waitsFor = `the canary gets ${canaryPercent}% of the requests until it has answered ${passRequests} well; \`skep service resume ${name} --if-revision ${currentRevisionOf(service).number}\` goes on without that`;
     return decision(hasBegun ? 0 : 1, firstStarted, waitsFor); // The canary is a single slot.
   }
   // The service still has a canary percentage, so the canary has ended only in this decision. Store that before

@@ -16,7 +16,7 @@ import { ClusterError, errorMessage, isClusterError } from "../../../base/errors
 import type { Logger } from "../../../base/log.ts";
 import type { SecretReference } from "../../../gen/skep/SecretReference.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
-import { usedPrivilegeKeys } from "../../../model/privileges/task-privileges.ts";
+import { usedPrivilegeKeys } from "../../../model/containers/privileges/task-privileges.ts";
 import { projectPathsOf, usesProjectFiles } from "../../../model/project-files.ts";
 import { containerIdOf } from "../../../model/task-name.ts";
 import { resolveUser } from "../../../runtime/container/create-container.ts";

@@ -4,7 +4,10 @@ import type { InputFileJson, StackValuesJson } from "../../../api/wire/variables
 import { field } from "../../../base/json-field.ts";
 import { configOf } from "../../export/print-config.ts";
 import type { UpContext } from "../../semantics/draft.ts";
-import { envText, isDotenvFile, valuesIn } from "../env-texts.ts";
+import { noInputs } from "../changed-inputs.ts";
+import { envText, isDotenvFile, isEnvFile, onlyAssignments, valuesIn } from "../env-texts.ts";
+import { layeredText } from "../layered-text.ts";
+import type { Checkout } from "../read-inputs.ts";
 import {
   envFilePathsOf,
   type LoadedProject,
@@ -17,9 +20,30 @@ const firstMarker = 61_234;
 const markersMax = 4_000;
 
 /**
- * Reconstructs missing env files for a release from before 0.5.0, which recorded only its interpolated compose file.
- * Each unset variable is given a unique marker value. Whatever the release has at the marker's position was the
- * variable's value.
+ * Gives a release from before 0.5.0, which recorded only its interpolated compose file, the env files that it must have
+ * had. `unknown` are the variables whose values it does not show.
+ */
+export function withInferredInputs(
+  checkout: Checkout,
+  values: StackValuesJson,
+  context: UpContext,
+): { readonly inferred: StackValuesJson; readonly unknown: string[] } {
+  const { files, unknown } = inferFiles(checkout, checkout.lacksDotenv, values, context);
+  const reading = readInputs(checkout, { Stored: {} }, context, true);
+  const dotenvs = checkout.envFiles.map(({ file, text }) => ({
+    Kind: "dotenv",
+    Path: relative(checkout.folder, file),
+    Text: onlyAssignments(text, (name) => reading.referenced.has(name)),
+    Owner: "",
+  }));
+  const local = [...dotenvs, ...reading.files.filter(isEnvFile)].filter(({ Text }) => Text !== "");
+  const Files = [...files, ...withInferredValues(checkout, local, values, context)];
+  return { inferred: { ...values, Inputs: { ...noInputs, Files } }, unknown };
+}
+
+/**
+ * Reconstructs the missing env files. Each unset variable is given a unique marker value. Whatever the release has at the
+ * marker's position was the variable's value.
  */
 export function inferFiles(
   source: ProjectSource,
@@ -72,10 +96,7 @@ export function inferFiles(
   };
 }
 
-/**
- * The env files of a release from before 0.5.0, for the change guard: `files`, with the values that the release had.
- * Values that cannot be inferred count as unchanged.
- */
+/** The checkout's `files`, with the values that the release had. Values that cannot be inferred count as unchanged. */
 export function withInferredValues(
   source: ProjectSource,
   files: readonly InputFileJson[],
@@ -95,7 +116,7 @@ export function withInferredValues(
     const differing = [...valuesIn(counterpart?.Text ?? "")].filter(
       ([name, value]) => values.has(name) && values.get(name) !== value,
     );
-    return { Kind, Path, Text: `${Text}\n${envText(differing)}`, Owner: "" };
+    return { Kind, Path, Text: layeredText(Text, envText(differing)), Owner: "" };
   });
 }
 

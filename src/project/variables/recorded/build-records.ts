@@ -2,28 +2,18 @@ import { createHash } from "node:crypto";
 import { secretsVersionArgument } from "../../../api/syntax/variables/build-secrets.ts";
 import type { BuildRecordsJson, ValuesJson } from "../../../api/wire/variables.ts";
 import { byText } from "../../../base/lists.ts";
-import type { StackModel, StackService } from "../../schema/stack-model.ts";
+import type { StackModel } from "../../schema/stack-model.ts";
 import { differingNames } from "../changed-inputs.ts";
-import type { LoadedCheckout } from "../read-checkout.ts";
-import { storedNames } from "../stored-files.ts";
+import type { LoadedCheckout } from "../loaded-checkout.ts";
+import { isDeployed, storedNames } from "../stored-files.ts";
 import type { InputGroups } from "./input-groups.ts";
 import { withStoredValues } from "./input-groups.ts";
 import { pendingVariables } from "./pending.ts";
-import { buildPart, hasComposeFiles, replay } from "./replay.ts";
+import { buildPart, hasComposeFiles, replay, secretVariables } from "./replay.ts";
 
 /** The project as this deploy has read it, with the inputs (files and variables) recorded by earlier deploys. */
 export interface Redeploy {
-  readonly reading: Pick<
-    LoadedCheckout,
-    | "model"
-    | "inputs"
-    | "context"
-    | "variables"
-    | "referenced"
-    | "envFileUsers"
-    | "missing"
-    | "inferredFiles"
-  >;
+  readonly reading: LoadedCheckout;
   /**
    * The current release's services, grouped by their inputs, with the group of the last deploy first. Before the first
    * release, there is one empty group.
@@ -36,15 +26,15 @@ export interface Redeploy {
  * git-ignored file differs between checkouts, and must not trigger a rebuild.
  */
 export function secretVersions({ reading, groups }: Redeploy): ValuesJson {
-  const { model, inputs, context, variables } = reading;
+  const { model, inputs, context, variables, store } = reading;
   const versions = { ...groups[0].inputs.Builds?.SecretVersions };
   const names = [
     ...new Set(model.services.flatMap((service) => secretVariables(model, service))),
   ].filter((name) => !Object.hasOwn(inputs.Shell, name));
-  const stored = storedNames(inputs);
+  const stored = storedNames(store.before).filter((name) => !isDeployed(store.before, name));
   if (names.length === 0) return versions;
   for (const { inputs: previous } of groups) {
-    const current = withStoredValues(context.stack, previous, inputs);
+    const current = withStoredValues(context.stack, previous, store.before);
     const differing = differingNames(previous, current);
     // Compare the expanded values too, because `.env` may compose the secret from other variables.
     const shouldReplay = differing.length > 0 && hasComposeFiles(previous);
@@ -114,11 +104,6 @@ export function buildRecords(
   return Services.length + Object.keys(SecretVersions).length > 0
     ? { SecretVersions, Services }
     : undefined;
-}
-
-/** The variables that the service's build gets as secrets. */
-export function secretVariables({ secrets }: StackModel, { build }: StackService): string[] {
-  return (build?.secrets ?? []).flatMap(({ source = "" }) => secrets[source]?.environment ?? []);
 }
 
 function shortDigest(text: string): string {

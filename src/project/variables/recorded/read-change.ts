@@ -10,9 +10,8 @@ import { problemLine } from "../../problems.ts";
 import type { StackModel } from "../../schema/stack-model.ts";
 import type { UpContext } from "../../semantics/draft.ts";
 import { differingNames } from "../changed-inputs.ts";
-import { envText, isDotenvFile } from "../env-texts.ts";
+import { dotenvsOf, envText, isDotenvFile } from "../env-texts.ts";
 import type { LoadedProject } from "../read-inputs.ts";
-import { restoredDotenvs } from "../record-dotenvs.ts";
 import { overridesOf } from "../stored-files.ts";
 import type { InputGroup } from "./input-groups.ts";
 import { lostFiles } from "./lost-files.ts";
@@ -59,6 +58,7 @@ export function readChange(
   group: InputGroup,
   to: InputsJson,
   baseContext: UpContext,
+  keepsImages = false,
 ): EvaluatedChange | Blocker {
   const { inputs: from, services } = group;
   const { stack } = baseContext;
@@ -66,12 +66,12 @@ export function readChange(
   if (differingNames(from, to).includes("COMPOSE_PROFILES"))
     return { blocker: "COMPOSE_PROFILES chooses which services run" };
   const context = replayContext(group, baseContext);
-  const [before, after] = [replay(from, context), replay(to, context)];
+  const [before, changed] = [replay(from, context), replay(to, context)];
+  const after = keepsImages ? withImagesOf(before.model, changed) : changed;
   if (before.problems.errors.length > 0)
     return { blocker: "the recorded compose files cannot be read by themselves" };
   const lost = lostFiles(from, to, after);
-  if (lost.length > 0)
-    return { blocker: `no deploy has recorded the values of ${fewNames(lost)} to fall back on` };
+  if (lost.length > 0) return { blocker: `nothing else supplies the values of ${fewNames(lost)}` };
   if (
     after.problems.errors.some(({ kind }) => kind === "missing-file") ||
     [...after.missing].some((path) => !before.missing.has(path))
@@ -110,6 +110,15 @@ export function haveSameMounts(a: StackModel, b: StackModel): boolean {
   return isDeepStrictEqual(mountsOf(a), mountsOf(b));
 }
 
+function withImagesOf({ services: earlier }: StackModel, project: LoadedProject): LoadedProject {
+  const services = project.model.services.map((service) => {
+    const { build, fields } = earlier.find(({ name }) => name === service.name) ?? service;
+    const image = fields.image === undefined ? {} : { image: fields.image };
+    return { ...service, ...(build && { build }), fields: { ...service.fields, ...image } };
+  });
+  return { ...project, model: { ...project.model, services } };
+}
+
 // Restricts the model to the named services. Secrets and configs that the project does not use are kept, because
 // outside services may use them.
 function groupModel(stack: string, names: readonly string[], model: StackModel): StackModel {
@@ -132,7 +141,7 @@ function neededFromCheckout(
   after: LoadedProject,
   context: UpContext,
 ): string[] {
-  const dotenvs = restoredDotenvs(inputs.Files);
+  const dotenvs = dotenvsOf(inputs.Files);
   const unknownIn = ({ OmittedNames = [] }: InputFileJson) =>
     OmittedNames.filter((name) => after.referenced.has(name));
   const names = [...new Set(dotenvs.flatMap(unknownIn))];

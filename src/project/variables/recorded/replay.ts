@@ -9,8 +9,8 @@ import { withOnlyServices } from "../../plan/choose-services.ts";
 import { withBuilders } from "../../plan/plan-builds.ts";
 import type { StackModel, StackService } from "../../schema/stack-model.ts";
 import type { UpContext } from "../../semantics/draft.ts";
+import { dotenvsOf } from "../env-texts.ts";
 import { type LoadedProject, readInputs } from "../read-inputs.ts";
-import { restoredDotenvs } from "../record-dotenvs.ts";
 import type { InputGroup } from "./input-groups.ts";
 
 export function hasComposeFiles({ Files }: InputsJson): boolean {
@@ -38,7 +38,7 @@ export function replay(inputs: InputsJson, context: UpContext): LoadedProject {
   const shell = new Map<string, string | Redacted>(
     Object.entries({ ...Shell, COMPOSE_PROJECT_NAME: context.stack }),
   );
-  const dotenvs = restoredDotenvs(Files);
+  const dotenvs = dotenvsOf(Files);
   const source = {
     folder,
     sources: ofKind("compose"),
@@ -74,6 +74,11 @@ export const buildPart: ServicePart = (stack, model, service) =>
         ]
       : [],
   );
+
+/** The variables that the service's build gets as secrets. */
+export function secretVariables({ secrets }: StackModel, { build }: StackService): string[] {
+  return (build?.secrets ?? []).flatMap(({ source = "" }) => secrets[source]?.environment ?? []);
+}
 
 /** The service's fields, with the definitions of its secrets, configs, volumes and networks. */
 export const runtimePart: ServicePart = (_stack, model, { build: _, ...service }) => {

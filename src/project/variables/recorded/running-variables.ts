@@ -5,11 +5,10 @@ import type { ServiceSpecJson } from "../../../api/wire/service.ts";
 import { scopedName } from "../../names.ts";
 import type { UpContext } from "../../semantics/draft.ts";
 import { envFilePathsOf, type LoadedProject } from "../read-inputs.ts";
-import { fileFinder } from "../record-owners.ts";
 import {
   type Definitions,
   fileDefinitions,
-  interpolationFiles,
+  fileFinder,
   isProjectVariable,
   referenceDefinitions,
   sourceTitle,
@@ -61,7 +60,7 @@ function variablesOfGroup(
   if (!hasComposeFiles(inputs))
     return specs.flatMap((spec) => environmentOf(spec, () => [unknownSource]));
   const project = replay(inputs, replayContext(group, context));
-  const references = referenceDefinitions(inputs, interpolationFiles(inputs));
+  const references = referenceDefinitions(inputs);
   const findFile = fileFinder(inputs, inputs.FolderInRepository);
   const definitionsIn = (paths: readonly string[]) =>
     fileDefinitions(
@@ -132,5 +131,5 @@ function environmentOf(
 }
 
 function titlesOf(definitions: Definitions, name: string): string[] {
-  return definitions(name).map(({ source }) => sourceTitle(source));
+  return definitions(name).map(sourceTitle);
 }

@@ -1,12 +1,12 @@
 import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import { droppedConfinement } from "../../../model/containers/privileges/security-names.ts";
 import {
   allowsMetadata,
   cloudMetadataLabel,
   hasMetadataLabel,
 } from "../../../model/networks/cloud-metadata.ts";
 import { specName } from "../../../model/object-name.ts";
-import { droppedConfinement } from "../../../model/privileges/security-names.ts";
 import { type RequiredRight, requiresAdmin } from "../refusal.ts";
 
 /**

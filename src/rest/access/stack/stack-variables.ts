@@ -15,6 +15,7 @@ export function stackVariables(cluster: ClusterApi, deployer: Deployer): Partial
         inputs?.files.filter(({ kind }) => kind.startsWith("dotenv") || kind === "env") ?? [];
       return {
         ...response,
+        imports: response.imports ? { ...response.imports, sources: null, replaced: [] } : null,
         inputs: inputs && {
           ...inputs,
           files,

@@ -23,6 +23,12 @@ export function stackWrites(cluster: ClusterApi, deployer: Deployer): Partial<Cl
   };
   const getOwnedService = async (ref = "", withRevisions = false) =>
     requireOwned("service", (await cluster.getService({ ref, withRevisions })).service);
+  // A run can do what the spec allows, so the user must be able to deploy that spec.
+  const runnableServiceId = async (ref = "") => {
+    const { id, spec } = await getOwnedService(ref);
+    await authorizeSpec(cluster, deployer, asFullSpec(spec));
+    return id;
+  };
   const getOwnedNetwork = async (ref = "") =>
     requireOwned("network", (await cluster.getNetwork({ ref })).network);
   const getOwnedSecret = async (ref = "") =>
@@ -60,6 +66,14 @@ export function stackWrites(cluster: ClusterApi, deployer: Deployer): Partial<Cl
       cluster.setServiceStopped({ ...request, ref: (await getOwnedService(request.ref)).id }),
     setUpdatePaused: async (request) =>
       cluster.setUpdatePaused({ ...request, ref: (await getOwnedService(request.ref)).id }),
+    triggerRun: async (request) =>
+      cluster.triggerRun({ ...request, ref: await runnableServiceId(request.ref) }),
+    async startDetachedRun({ oneOff, ...command }) {
+      const serviceId = await runnableServiceId(oneOff?.serviceId);
+      return cluster.startDetachedRun({ ...command, oneOff: { ...oneOff, serviceId } });
+    },
+    cancelRun: async (request) =>
+      cluster.cancelRun({ ...request, ref: (await getOwnedService(request.ref)).id }),
     async setMaintenance(request) {
       const { routes } = await cluster.listRoutes({});
       for (const host of request.hosts ?? []) {
@@ -124,6 +138,8 @@ export function stackWrites(cluster: ClusterApi, deployer: Deployer): Partial<Cl
         if (compared.has(specName(spec).toLowerCase()))
           deployer.requireOwn("compare the secret", spec);
       }
+      const configNames = new Set(request.configs?.map((spec) => specName(spec).toLowerCase()));
+      for (const name of configNames) await getOwnedConfig(name);
       const response = await cluster.dryRun(request);
       // A dry run may simulate removing or stopping other stacks' services, so filter the findings.
       const items = response.findings?.items.filter(({ stack }) => deployer.mayDeploy(stack));

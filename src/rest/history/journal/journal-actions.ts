@@ -6,6 +6,8 @@ import type { JsonObject } from "../../translate/fields/json-object.ts";
 export interface JournalAction {
   /** The kind of object that the path or body names. Containers are recorded only if they belong to a task. */
   readonly target?: TargetKind | "container";
+  /** Derives the target's name, if the path names only a part of the target. */
+  readonly refOf?: (name: string) => string;
   /** The message template. % is replaced by the target's name. */
   readonly text: string;
   /** The default is "change". */
@@ -58,6 +60,11 @@ export const journalActions: Readonly<Record<string, JournalAction>> = {
   "POST /services/{id}/start": service("Service % was started"),
   "POST /services/{id}/run": service("A one-off task of service % was run", {
     details: programDetails,
+  }),
+  "POST /services/{id}/trigger": service("A run of service % was started"),
+  "POST /swarm/runs/{name}/cancel": service("A run of service % was cancelled", {
+    parameters: ["name"],
+    refOf: (run) => run.replace(/-\w+$/, ""),
   }),
   "POST /tasks/{id}/exec": task("A command was run in task %", { details: programDetails }),
   "POST /tasks/{id}/debug": task("Task % was opened for debugging", {

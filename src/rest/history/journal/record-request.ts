@@ -39,7 +39,8 @@ export async function serveWithJournal(
   const action = journalActions[route];
   if (!action || !context.backend.journal) return await serve(request);
   const { params, query } = request;
-  const ref = params["id"] ?? params["target"] ?? params["name"] ?? query.getAll("names").join();
+  const named = params["id"] ?? params["target"] ?? params["name"] ?? query.getAll("names").join();
+  const ref = action.refOf?.(named) ?? named;
   // Take the timestamp and look up the target first: the entry must sort before the request's effects, and the request
   // may delete the target.
   const startedMs = context.backend.journal()?.now();

@@ -1,6 +1,7 @@
 import {
   checkEnvTexts,
   checkVariables,
+  sourcesLengthMax,
   variablesMax,
 } from "../../../api/syntax/variables/limits.ts";
 import type {
@@ -45,13 +46,12 @@ function projectInputsJson(inputs: Omit<ServiceInputs, "services">): ProjectInpu
     Shell: inputs.shell,
     Folder: inputs.folder,
     Profiles: inputs.profiles,
-    Files: inputs.files.map(({ kind, path, text, owner, lineOwners, coOwners, omittedNames }) => ({
+    Files: inputs.files.map(({ kind, path, text, owner, lineOwners, omittedNames }) => ({
       Kind: kind,
       Path: path,
       Text: text,
       Owner: owner,
       ...(Object.keys(lineOwners).length > 0 && { LineOwners: lineOwners }),
-      ...(coOwners.length > 0 && { CoOwners: coOwners }),
       ...(omittedNames.length > 0 && { OmittedNames: omittedNames }),
     })),
   };
@@ -114,7 +114,6 @@ function readProjectInputs(json: JsonObject): Omit<ServiceInputs, "services"> {
       text: file.text("Text"),
       owner: file.text("Owner"),
       lineOwners: file.textMap("LineOwners"),
-      coOwners: file.texts("CoOwners"),
       omittedNames: readNames(file, "OmittedNames"),
     })),
   };
@@ -156,5 +155,17 @@ export function readImports(json: JsonObject): Imports {
     at: null,
   }));
   checkEnvTexts(files.map(({ path, text }) => path + text));
-  return { files, marks: readValues(json, "Marks") };
+  const sources = json.objects("Sources", (source) => ({
+    checkout: source.text("Checkout"),
+    path: source.text("Path"),
+    digests: source.textMap("Digests"),
+  }));
+  if (JSON.stringify(sources).length > sourcesLengthMax)
+    throw json.invalidField("Sources", `they have more than ${sourcesLengthMax} characters`);
+  return {
+    files,
+    marks: readValues(json, "Marks"),
+    ...(json.has("Sources") && { sources: { sources } }),
+    replaced: readNames(json, "Former"),
+  };
 }

@@ -4,9 +4,9 @@ import type { NodeDescription } from "../../../gen/skep/NodeDescription.ts";
 import type { NodeSpec } from "../../../gen/skep/NodeSpec.ts";
 import type { NodeTlsInfo } from "../../../gen/skep/NodeTlsInfo.ts";
 import type { Shortage } from "../../../gen/skep/Shortage.ts";
+import { offersOf } from "../../../model/containers/privileges/requirements.ts";
 import { specName } from "../../../model/object-name.ts";
 import { shortagesOf, strainsOf } from "../../../model/pressure.ts";
-import { offersOf } from "../../../model/privileges/requirements.ts";
 import { objectJson, readAnnotations } from "../fields/common.ts";
 import {
   availabilityNames,

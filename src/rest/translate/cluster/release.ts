@@ -1,6 +1,7 @@
 import type { WhoAmIJson } from "../../../api/wire/access.ts";
 import { deployerKeyMark } from "../../../api/wire/build.ts";
 import type {
+  KeptFileJson,
   ReleaseFileJson,
   ReleaseJson,
   ReleaseProgressJson,
@@ -8,6 +9,7 @@ import type {
 } from "../../../api/wire/release.ts";
 import { databaseJson } from "../../../api/wire/service.ts";
 import type { CreateReleaseRequestInput } from "../../../gen/skep/CreateReleaseRequest.ts";
+import type { KeptFiles } from "../../../gen/skep/KeptFiles.ts";
 import type { Release } from "../../../gen/skep/Release.ts";
 import type { ReleaseStep, ReleaseStepInput } from "../../../gen/skep/ReleaseStep.ts";
 import type { RollbackOptions } from "../../../gen/skep/RollbackOptions.ts";
@@ -37,8 +39,12 @@ const actions = {
   STEP_REMOVE: "remove",
 } as const;
 const pruneWords = { released: "released", all: "all", none: "none" };
+const valuesWords = { auto: "auto", keep: "keep", restore: "restore" };
 const textLengthMax = 256;
 const filesMax = 100;
+/** As many as a release may have secrets and configs. */
+const privateContentsMax = 2_000;
+const pathLengthMax = 4_096;
 /** One week, which is safely below the 24-day limit of Node's timers. */
 const timeoutNanosMax = 7 * 24 * 3600 * 1e9;
 
@@ -103,6 +109,12 @@ export function releaseJson(release: Release): ReleaseJson {
   };
 }
 
+export function keptFilesField(kept: KeptFiles | null | undefined): { KeptFiles?: KeptFileJson[] } {
+  if (!kept) return {};
+  const kinds = ["secret", "config"] as const;
+  return { KeptFiles: kinds.flatMap((Kind) => kept[`${Kind}s`].map((Name) => ({ Kind, Name }))) };
+}
+
 export function progressJson(step: StepProgress): ReleaseProgressJson {
   return {
     Name: step.name,
@@ -145,6 +157,7 @@ export function readReleaseOptions(
         lineage: shortText(facts, "Lineage"),
         goneFiles: facts.texts("GoneFiles"),
         ineffectiveFiles: facts.texts("IneffectiveFiles"),
+        privateContents: readPrivateContents(facts),
       },
     }),
     untouchedServices: body.texts("Untouched"),
@@ -167,6 +180,7 @@ export function readRollbackOptions(options: JsonObject): RollbackOptions {
     retainedSecrets: options.texts("KeepSecrets"),
     retainedConfigs: options.texts("KeepConfigs"),
     retainsChanges: options.flag("KeepChanges"),
+    values: options.enumValue("Values", valuesWords, ""),
   };
 }
 
@@ -231,8 +245,18 @@ function stepJson({
   };
 }
 
-function shortText(object: JsonObject, name: string): string {
+function readPrivateContents(facts: JsonObject) {
+  const contents = facts.objects("PrivateContents", (content) => ({
+    table: content.enumValue("Kind", { secret: "secret", config: "config" }, "secret"),
+    name: shortText(content, "Name"),
+    path: shortText(content, "Path", pathLengthMax),
+  }));
+  if (contents.length <= privateContentsMax) return contents;
+  throw facts.invalidField("PrivateContents", `there are more than ${privateContentsMax}`);
+}
+
+function shortText(object: JsonObject, name: string, lengthMax = textLengthMax): string {
   const text = object.text(name);
-  if (text.length <= textLengthMax) return text;
-  throw object.invalidField(name, `it is longer than ${textLengthMax} characters`);
+  if (text.length <= lengthMax) return text;
+  throw object.invalidField(name, `it is longer than ${lengthMax} characters`);
 }

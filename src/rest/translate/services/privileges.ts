@@ -2,8 +2,8 @@ import { privilegeLabels } from "../../../api/syntax/privileges/privilege-labels
 import type { PrivilegesJson } from "../../../api/wire/privileges.ts";
 import type { Privileges } from "../../../gen/skep/Privileges.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
-import { droppedConfinement } from "../../../model/privileges/security-names.ts";
-import { usedPrivilegeKeys } from "../../../model/privileges/task-privileges.ts";
+import { droppedConfinement } from "../../../model/containers/privileges/security-names.ts";
+import { usedPrivilegeKeys } from "../../../model/containers/privileges/task-privileges.ts";
 import { HttpError } from "../../http/http-error.ts";
 import type { RestRequest } from "../../http/request.ts";
 import type { JsonObject } from "../fields/json-object.ts";

@@ -13,9 +13,13 @@ import type { ServiceStanding } from "../../../gen/skep/ServiceStanding.ts";
 import { databaseOf } from "../../../model/database.ts";
 import { taskStorageSpecOf } from "../../../model/handover/storages.ts";
 import { databaseHostPathsOf } from "../../../model/host-paths/database-storage.ts";
+import { nextRunMs, scheduledUntilMs, scheduleOf } from "../../../model/job-schedule.ts";
 import { shownUpdateState, updateReasonOf } from "../../../model/reasons.ts";
+import { awaitsRunText } from "../../../model/runs/last-run.ts";
+import { isJob } from "../../../model/service-mode.ts";
 import { specAfterRollback } from "../../../model/specs/revisions.ts";
 import { awaitsFallback } from "../../../model/specs/spec-history.ts";
+import { toTimestamp } from "../../../model/time.ts";
 import { objectJson } from "../fields/common.ts";
 import { nameFor, updateStateNames } from "../fields/enum-names.ts";
 import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";
@@ -62,13 +66,21 @@ export function serviceJson(service: Service, options: ServiceJsonOptions = {}):
       },
       Standing: counts?.standing ? standingJson(counts.standing) : undefined,
     }),
+    ...(service.lastRun?.spec && { AwaitsRun: true }),
     ...(service.jobStatus && {
       JobStatus: {
         JobIteration: { Index: service.jobStatus.jobIteration?.index ?? 0 },
         LastExecution: timestampJson(service.jobStatus.lastExecution),
+        ...omitUndefined({ NextExecution: nextExecutionJson(service) }),
       },
     }),
   };
+}
+
+function nextExecutionJson(service: Service): string | undefined {
+  const schedule = service.stopped ? undefined : scheduleOf(service);
+  const atMs = schedule && nextRunMs(schedule, scheduledUntilMs(service));
+  return atMs === undefined ? undefined : timestampJson(toTimestamp(atMs));
 }
 
 const emptySpec: ServiceSpecJson = {
@@ -109,8 +121,13 @@ function standingJson(status: ServiceStanding): ServiceHealthJson {
 
 function updateStatusJson(service: Service): UpdateStatusJson | undefined {
   const status = service.updateStatus;
-  if (status === null || status.state === "UPDATE_NONE") return undefined;
   const reason = updateReasonOf(service);
+  const hasNone = status === null || status.state === "UPDATE_NONE";
+  const isRolledBack = status?.state === "ROLLBACK_COMPLETED" && reason?.kind === "on-request";
+  // In any other state, Docker's CLI waits for running tasks, which a write without a run never brings.
+  if (service.lastRun?.spec && !isJob(service) && (hasNone || isRolledBack))
+    return { State: "completed", Message: awaitsRunText };
+  if (hasNone) return undefined;
   return omitUndefined({
     State: nameFor(updateStateNames, shownUpdateState(service)),
     StartedAt: status.startedAt === null ? undefined : timestampJson(status.startedAt),

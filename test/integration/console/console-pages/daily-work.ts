@@ -187,7 +187,7 @@ export function dailyWork(current: () => Visit): void {
       const asked = await requestsUntil(/store_data\/backup$/, 2);
       assert.deepEqual(
         [...new Set(asked)]
-          .filter((path) => !/(curves|journal|problems)$/.test(path))
+          .filter((path) => !/(curves|journal|problems|whoami)$/.test(path))
           .sort((a, b) => a.localeCompare(b)),
         ["/api/swarm/volumes/store_data", "/api/swarm/volumes/store_data/backup"],
       );

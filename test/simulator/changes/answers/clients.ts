@@ -73,6 +73,12 @@ export class Clients {
     });
   }
 
+  undo(number: number): Promise<Reply> {
+    return this.#reply(`console: undo release ${number}`, () =>
+      this.#call("/console/release/undo", { stack: "shop", number }),
+    );
+  }
+
   /** Previews a draft in the editor, and deploys it. */
   deployDraft(draft: StackDraftJson, accept: readonly string[]): Promise<Reply> {
     return this.#reply(`console: deploy ${draft.text}, accepting [${accept}]`, async () => {

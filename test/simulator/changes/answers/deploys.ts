@@ -26,8 +26,6 @@ const privateFile = "site/web.env";
 interface Origin {
   readonly files: readonly string[];
   readonly commit?: number;
-  /** The user whose `.env` it has. */
-  readonly envOwner?: User | undefined;
   readonly hasPrivateFile?: boolean | undefined;
 }
 
@@ -73,7 +71,9 @@ export class Deploys {
     if (to === undefined) return;
     const { Services } = await team.ground.get<ReleaseJson>(`/stacks/shop/releases/${to}`);
     const refusesNotices = client === "skep" && team.project.onUndo === "refuse";
-    const intent = { services: stateIn(Services), isRollback: true, refusesNotices };
+    // The state does not show values, so it cannot tell whether the rollback has nothing else to undo.
+    const undecided = ["restore:shop"];
+    const intent = { services: stateIn(Services), isRollback: true, refusesNotices, undecided };
     const send: Send = async (offer) =>
       client === "skep"
         ? await team.skep("colleague", `rollback shop --to ${to}`, offer)
@@ -112,13 +112,12 @@ export class Deploys {
       sourceHarms: [
         ...last.files.filter((file) => !files.includes(file)).map((file) => `file:${file}`),
         ...commit,
-        ...(isDevelopment && last.envOwner !== user ? ["values:.env"] : []),
+        ...(isDevelopment && !this.#hasHadDevelopmentValues ? ["values:.env"] : []),
       ],
       undecided: [
         // An older commit that changes nothing undoes nothing.
         ...(services["web"]?.image === team.state["web"]?.image ? commit : []),
         // The owner's files are a new source only if the stack's releases show another checkout.
-        ...(user === "owner" && last.envOwner !== user ? ["values:.env"] : []),
         ...(hasPrivateFile && !last.hasPrivateFile ? [`values:${privateFile}`] : []),
       ],
       refusesNotices: team.project.onUndo === "refuse",
@@ -139,11 +138,9 @@ export class Deploys {
       );
     if (older !== undefined && (await team.newestRelease()) === newest) return true;
     this.#hasHadDevelopmentValues ||= isDevelopment;
-    const envOwner = user === "ci" ? last.envOwner : user;
     await this.record({
       files,
       commit: older ?? this.#commits.length - 1,
-      envOwner,
       hasPrivateFile,
     });
     return true;
@@ -164,7 +161,7 @@ export class Deploys {
       return "colleague";
     }
     const needsOwner = circumstance !== undefined && /added|edited|deleted/.test(circumstance);
-    // CI has no `.env`, and takes the copy that the last deploy has recorded.
+    // CI has no `.env`, and takes the stored values.
     return needsOwner || this.#origins.size === 0 || number % 3 === 0 ? "owner" : "ci";
   }
 
@@ -172,7 +169,12 @@ export class Deploys {
     const team = this.#team;
     if (client === "docker") return await this.#deployOneByOne(reaction);
     const services = stateOf(this.#head, true);
-    const intent = { services, refusesNotices: team.project.onUndo === "refuse" };
+    // `stack deploy` does not read the store, and would drop what `env set` has added.
+    const dropsValue =
+      client === "skep" &&
+      JSON.stringify(team.serviceNamed("web")?.Spec.TaskTemplate ?? {}).includes("LEVEL=");
+    const sourceHarms = dropsValue ? ["values:store"] : [];
+    const intent = { services, sourceHarms, refusesNotices: team.project.onUndo === "refuse" };
     const isAccepted = await this.#attempt(client, intent, reaction, undefined, async (offer) => {
       if (client === "console") return await this.#deployDraft(offer);
       await team.ground.pull("owner");

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { host, type Seen, type Sites, type State } from "./state.ts";
 
 const protections = ["login", "allow"] as const;
-const harmfulName = /^(login|allow|deny|data|file|commit|values|stack|share):/;
+const harmfulName = /^(login|allow|deny|data|file|commit|values|restore|stack|share):/;
 
 /** What the model expects of one write. */
 export interface Intent {

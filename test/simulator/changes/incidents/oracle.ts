@@ -144,18 +144,12 @@ function checkAssets({ project, service, action, result, file, assets }: Episode
     : `a deploy leaves the assets of another version: v${assets?.number} for v${file.image.number}`;
 }
 
-function checkSecret({ project, action, output, overlapped, before, after }: Episode) {
+function checkSecret({ action, output, overlapped, before, after }: Episode) {
   if (action.kind !== "rollback" || overlapped.length > 0 || before.serving.length === 0) return;
   const oldest = Math.min(...before.serving.map(({ secret }) => secret));
   if (after.serving.every(({ secret }) => secret >= oldest)) return;
-  if (action.flags.some((flag) => flag.startsWith("--keep-")))
-    return "a rotated secret returns despite a flag that keeps it";
-  if (project.refusesUndo && !action.flags.includes("--on-undo warn"))
-    return "a rotated secret returns despite x-skep-on-undo";
-  // A line of the diff is no warning.
-  return /^[^-+~\s].*secret.*token/m.test(output)
-    ? undefined
-    : "a rotated secret returns unannounced";
+  const isAnswered = action.flags.includes("--on-undo warn") && /changed only values/.test(output);
+  return isAnswered ? undefined : "a rotated secret returns unasked";
 }
 
 function checkScaling({ project, service, action, overlapped, before, after }: Episode) {

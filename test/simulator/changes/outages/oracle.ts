@@ -1,3 +1,4 @@
+import type { RevisionOutcome } from "../../../../src/gen/skep/RevisionOutcome.ts";
 import { keyOf, type Part, type Project, type Settings } from "./project.ts";
 import type { Action } from "./scenario.ts";
 import type { AppRun, World } from "./world.ts";
@@ -9,6 +10,9 @@ export interface ServiceState {
   readonly isPaused: boolean;
   /** Whether a rollback has made the current revision. A retry shows it as an update. */
   readonly isRollback: boolean;
+  /** Whether a rollback could not start, and the revision that it was undoing is back. */
+  readonly isAbandoned: boolean;
+  readonly outcome: RevisionOutcome;
 }
 
 /** A step that has ended. `requested` is the spec that its command has sent. */
@@ -39,6 +43,10 @@ export class Oracle {
   readonly #versions: Version[];
   #wasScaledLast = false;
   #isRollbackPending = false;
+  /** Whether the service has been paused since the last command. */
+  #wasPaused = false;
+  /** The specs of failed releases that were undone, until somebody asks for them again. */
+  readonly #undone = new Set<string>();
   /** The spec with which Swarm would restart tasks: the one that the last command has left. */
   #swarmSpec: Settings;
 
@@ -49,14 +57,19 @@ export class Oracle {
     this.#versions = [{ settings: first, hasWorked: true, wasLeftFailing: false }];
   }
 
-  /** Notes what may run from now on without having been asked for: what has the data now. */
-  beforeCommand({ settings }: ServiceState): void {
+  /** Notes what may run from now on without having been asked for: what has the data now, or is about to start. */
+  beforeCommand({ settings }: ServiceState, starting: readonly Settings[]): void {
     const { runs } = this.#world;
-    const lastRuns = runs.filter((run) => run === runs.findLast(({ slot }) => slot === run.slot));
+    const lastOf = (some: AppRun[]) =>
+      some.filter((run) => run === some.findLast(({ slot }) => slot === run.slot));
+    // With start-first, a version that never came up has not taken over from the one before it.
+    const isStartFirst = this.#project.order === "start-first";
+    const holders = isStartFirst ? lastOf(runs.filter(({ comesUp }) => comesUp)) : [];
+    const lastRuns = [...lastOf(runs), ...holders];
     const present = [...lastRuns, ...runs.filter(({ isUp }) => isUp)].map((run) => run.settings);
     this.#lastCommand = {
       runCount: runs.length,
-      expected: [settings, ...present],
+      expected: [settings, ...present, ...starting],
       isRestore: false,
     };
   }
@@ -70,7 +83,9 @@ export class Oracle {
     const isUpdate = step.requested && keyOf(written.settings) !== keyOf(step.before.settings);
     for (const version of isUpdate ? this.#versions : []) version.wasLeftFailing = false;
     this.#add(written.settings, ["undo", "restore"].includes(step.action.kind) && wasFailing);
+    this.#noteRelease(step, written, after);
     this.#add(after.settings, true);
+    this.#wasPaused = after.isPaused;
     if (step.before.replicas !== written.replicas) this.#wasScaledLast = true;
     // Swarm never abandons a rollback. Skep keeps a requested one in play, unless the service has data.
     this.#isRollbackPending = step.action.kind === "undo" && !this.#project.hasVolume;
@@ -90,19 +105,39 @@ export class Oracle {
       this.#checkData() ??
       this.#checkUntouched(step) ??
       this.#checkHealed(now) ??
+      this.#checkUndone(now) ??
+      checkStillFailed(step, now) ??
       this.#checkResumed(step, now)
     );
   }
 
   /** Records whether the present spec works, once the service has come to rest. */
-  observe({ settings, replicas }: ServiceState): void {
+  observe({ settings, replicas, isPaused, isAbandoned }: ServiceState): void {
+    this.#wasPaused ||= isPaused;
     this.#add(settings, true);
     if (!this.#isRollbackPending) this.#swarmSpec = settings;
     const current = this.#versions.at(-1);
-    if (!current || current.hasWorked) return;
+    // Only a person completes an update that has failed.
+    if (!current || current.hasWorked || isPaused) return;
     const count = this.#servingWith(settings, replicas);
-    if (replicas > 0 && count >= replicas) current.hasWorked = true;
-    else if (count > 0) current.hasWorked = undefined;
+    // Nobody can tell a program that waits from one that works.
+    const isWaiting = this.#world.runs.some((run) => run.isUp && run.isWaiting);
+    if (replicas > 0 && count >= replicas && !isAbandoned) current.hasWorked = true;
+    else if (count > 0 || isWaiting) current.hasWorked = undefined;
+  }
+
+  #noteRelease({ action }: Step, written: ServiceState, after: ServiceState): void {
+    const [key, version] = [keyOf(written.settings), this.#versions.at(-1)];
+    if (action.kind !== "undo") this.#undone.delete(key);
+    if (!("failsRelease" in action) || key === keyOf(after.settings) || !version) return;
+    this.#undone.add(key);
+    version.hasWorked = false;
+  }
+
+  #checkUndone({ settings }: ServiceState): string | undefined {
+    return this.#undone.has(keyOf(settings))
+      ? `a revision of a failed release returns unasked: ${keyOf(settings)}`
+      : undefined;
   }
 
   #add(settings: Settings, leavesFailing: boolean): void {
@@ -159,16 +194,9 @@ export class Oracle {
 
   // A replica that was down anyway may have been given to the new revision by the update itself.
   #checkUntouched({ action, before, runCount, wasServing }: Step): string | undefined {
-    const isCommand = ![
-      "outage",
-      "recovery",
-      "new password",
-      "old password",
-      "images arrive",
-    ].includes(action.kind);
     if (
       !this.#project.hasVolume ||
-      isCommand ||
+      isCommand(action) ||
       !wasServing ||
       !before.isPaused ||
       before.isRollback
@@ -184,17 +212,28 @@ export class Oracle {
   // Swarm restarts every failed task with the service's spec, whatever the state of its update.
   #checkHealed({ settings, replicas, isPaused }: ServiceState): string | undefined {
     const count = this.#world.serving(replicas).length;
-    const protectsData =
-      this.#project.hasVolume && isPaused && !hasRun(this.#world.runs, this.#swarmSpec);
-    if (this.#world.canRun(this.#swarmSpec) && count < replicas && !protectsData)
+    const protectedCount = this.#project.hasVolume && isPaused ? this.#untouchedSlots(replicas) : 0;
+    if (this.#world.canRun(this.#swarmSpec) && count < replicas - protectedCount)
       return `a service stays down where Swarm would heal it: ${count} of ${replicas}`;
     const old = this.#versions.findLast((version) => this.#mayBeTarget(version));
     const hasOtherOld = old?.hasWorked && keyOf(old.settings) !== keyOf(settings);
     const mayReturn =
-      isPaused && !this.#project.hasVolume && hasOtherOld && old !== this.#versions.at(-1);
+      this.#wasPaused && !this.#project.hasVolume && hasOtherOld && old !== this.#versions.at(-1);
     return mayReturn && this.#world.canRun(old.settings) && replicas > 0 && count === 0
       ? "a paused update stays down although its old revision can run"
       : undefined;
+  }
+
+  /** How many replicas have never run the spec with which Swarm would restart them. */
+  #untouchedSlots(replicas: number): number {
+    const { runs } = this.#world;
+    if (!hasRun(runs, this.#swarmSpec)) return replicas;
+    const isUntouched = ({ slot }: AppRun) =>
+      !hasRun(
+        runs.filter((run) => run.slot === slot),
+        this.#swarmSpec,
+      );
+    return this.#world.lastRuns(replicas).filter(isUntouched).length;
   }
 
   #checkResumed({ action, requested }: Step, { replicas }: ServiceState): string | undefined {
@@ -219,6 +258,17 @@ function checkKept({ action, before }: Step, after: ServiceState): string | unde
   return keepsSpec && keyOf(after.settings) !== keyOf(before.settings)
     ? `a command that changes no revision is rolled back: ${action.kind}`
     : undefined;
+}
+
+function checkStillFailed({ action, before }: Step, now: ServiceState): string | undefined {
+  const hasFailed = (before.isPaused || before.isAbandoned) && before.outcome === "REVISION_FAILED";
+  return hasFailed && !isCommand(action) && now.outcome === "REVISION_COMPLETED"
+    ? "a failed revision completes without a person"
+    : undefined;
+}
+
+function isCommand({ kind }: Action): boolean {
+  return !["outage", "recovery", "new password", "old password", "images arrive"].includes(kind);
 }
 
 function hasRun(runs: readonly AppRun[], settings: Settings): boolean {

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { must } from "../../../../src/base/assert.ts";
 import { errorMessage } from "../../../../src/base/errors.ts";
 import type { Service } from "../../../../src/gen/skep/Service.ts";
+import type { Task } from "../../../../src/gen/skep/Task.ts";
 import { currentRevisionOf } from "../../../../src/model/specs/revisions.ts";
 import { isTerminal } from "../../../../src/model/task-state.ts";
 import { writeFiles } from "../../../support/folders.ts";
@@ -17,6 +18,7 @@ import {
   type Settings,
   serviceName,
   settingsOf,
+  settingsOfTask,
 } from "./project.ts";
 import type { Action, Outage } from "./scenario.ts";
 import { World } from "./world.ts";
@@ -69,6 +71,8 @@ export class OutagePlay {
       for (const { action } of steps) {
         this.story.push(`\n# ${JSON.stringify(action)}`);
         this.events.push("part" in action ? `change ${action.part}` : action.kind);
+        if ("waits" in action) this.events.push("waiting version");
+        if ("failsRelease" in action) this.events.push("failed release");
         const violation = await this.#take(action);
         this.#describeTasks();
         if (violation) return violation;
@@ -92,7 +96,12 @@ export class OutagePlay {
           keyOf(now.settings) !== keyOf(before.settings) || now.replicas !== before.replicas;
         if (hasChanged) written ??= now;
       });
-      this.#oracle.beforeCommand(before);
+      this.#oracle.beforeCommand(
+        before,
+        this.#liveTasks()
+          .filter(({ desiredState }) => desiredState === "RUNNING")
+          .map(settingsOfTask),
+      );
       await runCommand(this.#ground, line, this.story);
       await settle(this.#ground);
       unsubscribe();
@@ -139,7 +148,7 @@ export class OutagePlay {
   }
 
   #change(
-    { part, isBroken, isMissing }: Extract<Action, { kind: "change" }>,
+    { part, isBroken, isMissing, waits, failsRelease }: Extract<Action, { kind: "change" }>,
     before: ServiceState,
     detach: string,
   ) {
@@ -148,11 +157,12 @@ export class OutagePlay {
     if (part === "password") this.#newestPassword = value;
     if (isBroken) this.#world.broken.add(value);
     if (isMissing) this.#world.missing.add(value);
+    if (waits) this.#world.waiting.add(value);
     this.#file = { ...before.settings, [part]: value };
     const line =
       this.#outage.project.tool === "service"
         ? `service update${detach} ${flagsFor(part, before.settings, value)} ${serviceName}`
-        : this.#deployLine(before.replicas);
+        : this.#deployLine(before.replicas, failsRelease);
     return { line, requested: this.#file };
   }
 
@@ -167,15 +177,16 @@ export class OutagePlay {
       "old password": { isUp, password: this.#oldPassword },
     }[kind];
     if (this.#world.dependency.password !== password) this.#oldPassword = password;
-    const cutOff = this.#world.runs.filter((run) => run.works && !this.#world.canRun(run.settings));
-    for (const run of cutOff) run.works = false;
+    const cutOff = this.#world.reconnect();
     for (const worker of this.#workers) worker.crash(cutOff);
   }
 
-  #deployLine(replicas: number): string {
+  #deployLine(replicas: number, failsRelease = false): string {
     const { project } = this.#outage;
     const folder = this.#ground.folderOf("owner");
-    writeFiles(folder, { "compose.yaml": composeFile(project, this.#file, replicas) });
+    writeFiles(folder, {
+      "compose.yaml": composeFile(project, this.#file, replicas, failsRelease),
+    });
     const file = join(folder, "compose.yaml");
     return project.tool === "deploy"
       ? `deploy -f ${file} --on-undo warn --wait-timeout 20s`
@@ -198,22 +209,20 @@ export class OutagePlay {
       replicas: spec?.replicated?.replicas ?? 0,
       isRollback: currentRevisionOf(this.#service()).cause !== "CAUSE_UPDATE",
       isPaused: updateStatus?.state.endsWith("PAUSED") === true,
+      isAbandoned: updateStatus?.reason?.kind === "rollback-failed",
+      outcome: currentRevisionOf(this.#service()).outcome,
     };
   }
 
+  #liveTasks(): Task[] {
+    const tasks = this.#ground.leader.store.view().tasksOfService(this.#service().id);
+    return tasks.filter(({ status }) => !isTerminal(status?.state ?? "NEW"));
+  }
+
   #describeTasks(): void {
-    const { id, updateStatus } = this.#service();
+    const { updateStatus } = this.#service();
     this.story.push(`  | spec: ${keyOf(this.#state().settings)}; ${updateStatus?.state ?? ""}`);
-    for (const { slot, spec, endpoint, serviceAnnotations, status } of this.#ground.leader.store
-      .view()
-      .tasksOfService(id)) {
-      if (isTerminal(status?.state ?? "NEW")) continue;
-      const settings = settingsOf({
-        task: spec,
-        endpoint: endpoint?.spec ?? null,
-        annotations: serviceAnnotations,
-      });
-      this.story.push(`  | .${slot} ${status?.state}: ${keyOf(settings)}`);
-    }
+    for (const task of this.#liveTasks())
+      this.story.push(`  | .${task.slot} ${task.status?.state}: ${keyOf(settingsOfTask(task))}`);
   }
 }

@@ -1,4 +1,5 @@
 import type { ServiceSpec } from "../../../../src/gen/skep/ServiceSpec.ts";
+import type { Task } from "../../../../src/gen/skep/Task.ts";
 
 /** What stays the same during an incident. */
 export interface Project {
@@ -47,6 +48,14 @@ export function settingsOf(spec: Pick<ServiceSpec, "task" | "endpoint" | "annota
   };
 }
 
+export function settingsOfTask({ spec, endpoint, serviceAnnotations }: Task): Settings {
+  return settingsOf({
+    task: spec,
+    endpoint: endpoint?.spec ?? null,
+    annotations: serviceAnnotations,
+  });
+}
+
 /** The settings as text, for comparisons and messages. `omitted` parts do not count. */
 export function keyOf(settings: Settings, omitted: readonly Part[] = []): string {
   return parts
@@ -68,7 +77,15 @@ export function flagsFor(part: Part, before: Settings, value: number): string {
   return flags[part];
 }
 
-export function composeFile(project: Project, settings: Settings, replicas: number): string {
+/** The image of a second service, which fails after the first one has had time to pass its monitor period. */
+export const failingImage = "failing:1";
+
+export function composeFile(
+  project: Project,
+  settings: Settings,
+  replicas: number,
+  failsRelease: boolean,
+): string {
   const { order, parallelism, failureAction, hasVolume } = project;
   const app = {
     image: `app:${settings.image}`,
@@ -88,7 +105,10 @@ export function composeFile(project: Project, settings: Settings, replicas: numb
   };
   return JSON.stringify({
     name: "shop",
-    services: { app },
+    services: {
+      app,
+      ...(failsRelease && { worker: { image: failingImage, depends_on: ["app"] } }),
+    },
     volumes: hasVolume ? { files: {} } : {},
   });
 }

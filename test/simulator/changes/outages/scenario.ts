@@ -4,12 +4,17 @@ import { seededRandom } from "../../../support/seeded-random.ts";
 import { type Part, type Project, parts } from "./project.ts";
 
 export type Action =
-  /** Gives a part of the spec a new value. A broken value makes the program crash, and a missing image is rejected. */
+  /**
+   * Gives a part of the spec a new value. A broken value makes the program crash, and a missing image is rejected. A
+   * program that waits stays up while its dependency is away. A release that fails does so in another service.
+   */
   | {
       readonly kind: "change";
       readonly part: Part;
       readonly isBroken?: true;
       readonly isMissing?: true;
+      readonly waits?: true;
+      readonly failsRelease?: true;
     }
   | { readonly kind: "scale"; readonly replicas: number }
   /** A rollback to the revision that is so many before the current one. */
@@ -31,7 +36,7 @@ export function drawOutage(seed: number, length: number): Outage {
   const isPeriodic = random.float() < 0.15;
   const project: Project = {
     // A release does not accept a command that keeps ending.
-    tool: isPeriodic ? "service" : pick("service", "service", "stack deploy", "deploy"),
+    tool: isPeriodic ? "service" : pick("service", "service", "stack deploy", "deploy", "deploy"),
     replicas: pick(1, 1, 2, 3),
     order: pick("start-first", "stop-first"),
     parallelism: pick(1, 1, 2, 0),
@@ -40,11 +45,11 @@ export function drawOutage(seed: number, length: number): Outage {
     hasVolume: pick(true, false, false),
     isPeriodic,
   };
-  const actions = Array.from({ length }, () => drawEpisode(random)).flat();
+  const actions = Array.from({ length }, () => drawEpisode(random, project)).flat();
   return { project, steps: actions.map((action) => ({ action })) };
 }
 
-function drawEpisode(random: Random): Action[] {
+function drawEpisode(random: Random, { tool, isPeriodic }: Project): Action[] {
   const pick = <const T>(...items: T[]) => oneOf(random, items);
   const change = (): Action =>
     pick<Action>(
@@ -67,7 +72,21 @@ function drawEpisode(random: Random): Action[] {
     { kind: "new password" },
   ] as const;
   const fromZero = { kind: "scale", replicas: pick(1, 3) } as const;
+  const waits = isPeriodic ? {} : pick({}, { waits: true }, { waits: true });
+  const away = (): Action[] => [
+    { kind: "outage" },
+    ...pick([], some(reaction)),
+    { kind: "recovery" },
+  ];
+  const failedRelease = (): Action[] => [
+    { kind: "change", part: pick("image", "mode", "label"), failsRelease: true },
+    ...pick<Action[]>([], [{ kind: "change", part: "image", ...pick({}, { isBroken: true }) }]),
+    { kind: "undo" },
+  ];
   return pick<() => Action[]>(
+    ...(tool === "deploy" ? [failedRelease, failedRelease] : []),
+    () => [{ ...password, ...waits }, ...away(), ...some(reaction)],
+    () => [{ kind: "outage" }, { ...password, ...waits }, { kind: "recovery" }, ...away()],
     () => [change(), ...some(reaction)],
     () => [change(), ...some(reaction), { kind: "undo" }],
     () => [

@@ -1,6 +1,6 @@
 import type { Task } from "../../../../src/gen/skep/Task.ts";
 import type { Run, Runtime } from "../incidents/worker.ts";
-import { type Project, type Settings, settingsOf } from "./project.ts";
+import { failingImage, type Project, type Settings, settingsOfTask } from "./project.ts";
 
 /** One run of the application. */
 export interface AppRun extends Run {
@@ -8,6 +8,8 @@ export interface AppRun extends Run {
   readonly slot: number;
   /** Whether the program could do its work when it started, and has not lost its dependency since. */
   works: boolean;
+  /** Whether it has started while its dependency was away, and stays up until that answers. */
+  isWaiting: boolean;
 }
 
 /** The application and its dependency. The oracle goes by this, and not by what the leader has recorded. */
@@ -18,6 +20,8 @@ export class World implements Runtime {
   readonly broken = new Set<number>();
   /** The images that no node can fetch yet. */
   readonly missing = new Set<number>();
+  /** The passwords with which the program waits for its dependency, instead of crashing. */
+  readonly waiting = new Set<number>();
   dependency = { isUp: true, password: 1 };
   readonly #project: Project;
 
@@ -25,34 +29,63 @@ export class World implements Runtime {
     this.#project = project;
   }
 
-  canRun({ image, mode, password }: Settings): boolean {
-    const isBroken = this.missing.has(image) || this.broken.has(image) || this.broken.has(mode);
-    return !isBroken && this.dependency.isUp && password === this.dependency.password;
+  canRun(settings: Settings): boolean {
+    const { isUp, password } = this.dependency;
+    return !this.#isBroken(settings) && isUp && settings.password === password;
+  }
+
+  /** Applies a change of the dependency to the runs, and returns those that fail. */
+  reconnect(): AppRun[] {
+    const affected = this.runs.filter(
+      (run) => run.works || (run.isWaiting && run.isUp && this.dependency.isUp),
+    );
+    for (const run of affected) [run.works, run.isWaiting] = [this.canRun(run.settings), false];
+    return affected.filter(({ works }) => !works);
   }
 
   /** The runs that do the service's work now. A periodic command does so if the last run in its slot has worked. */
   serving(replicas: number): AppRun[] {
     if (!this.#project.isPeriodic) return this.runs.filter(({ isUp, works }) => isUp && works);
-    // Slots that a scaling has removed have not run lately.
+    return this.lastRuns(replicas).filter(({ works }) => works);
+  }
+
+  /** The last run of each slot. Slots that a scaling has removed have not run lately. */
+  lastRuns(replicas: number): AppRun[] {
     const lastRuns = this.runs.filter(
       (run) => run === this.runs.findLast(({ slot }) => slot === run.slot),
     );
-    return lastRuns.slice(Math.max(0, lastRuns.length - replicas)).filter(({ works }) => works);
+    return lastRuns.slice(Math.max(0, lastRuns.length - replicas));
   }
 
-  rejects({ spec }: Task): boolean {
-    return this.missing.has(settingsOf({ task: spec, endpoint: null, annotations: null }).image);
+  rejects(task: Task): boolean {
+    return this.missing.has(settingsOfTask(task).image);
   }
 
-  start({ spec, endpoint, serviceAnnotations, slot }: Task): AppRun {
-    const whole = { task: spec, endpoint: endpoint?.spec ?? null, annotations: serviceAnnotations };
-    const settings = settingsOf(whole);
+  start(task: Task): Run {
+    const { spec, slot } = task;
+    if (spec?.container?.image.includes(failingImage))
+      return { comesUp: false, exit: { afterMs: 15_000, code: 1 }, isUp: false };
+    const settings = settingsOfTask(task);
     const works = this.canRun(settings);
-    const comesUp = works || !this.#project.hasHealthCheck;
+    const isWaiting =
+      this.waiting.has(settings.password) && !this.dependency.isUp && !this.#isBroken(settings);
+    const comesUp = works || isWaiting || !this.#project.hasHealthCheck;
     const exit = works ? { afterMs: 300, code: 0 } : { afterMs: 1_000, code: 1 };
-    const ends = this.#project.isPeriodic || !works;
-    const run = { settings, slot, works, comesUp, exit: ends ? exit : undefined, isUp: comesUp };
+    const ends = this.#project.isPeriodic || !(works || isWaiting);
+    const run = {
+      settings,
+      slot,
+      works,
+      isWaiting,
+      comesUp,
+      exit: ends ? exit : undefined,
+      isUp: comesUp,
+    };
     this.runs.push(run);
     return run;
+  }
+
+  #isBroken({ image, mode }: Settings): boolean {
+    return this.missing.has(image) || this.broken.has(image) || this.broken.has(mode);
   }
 }

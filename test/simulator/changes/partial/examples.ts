@@ -8,6 +8,8 @@ const services: Project["services"] = {
 };
 const edit: Action = { kind: "edit", services: ["web", "worker"] };
 const setLevel: Action = { kind: "set", name: "LEVEL" };
+const forgetEnvFile: Action = { kind: "deploy", forgets: "--env-file" };
+const rollBack: Action = { kind: "rollback", back: 2, restores: false };
 
 /** Fixed scenarios, each for a known way to change the wrong thing. */
 export const examples: Readonly<Record<string, Scenario>> = {
@@ -47,7 +49,15 @@ export const examples: Readonly<Record<string, Scenario>> = {
     },
   ),
   "forgotten-file": scenario([{ kind: "deploy", forgets: "-f" }]),
-  "forgotten-env-file": scenario([{ kind: "deploy", forgets: "--env-file" }]),
+  "forgotten-env-file": scenario([forgetEnvFile]),
+  "shell-and-unread-file": scenario([forgetEnvFile, { kind: "deploy" }, rollBack], {
+    services: { web: { env: ["LEVEL", "DB_PASSWORD"] } },
+    shells: { owner: ["DB_PASSWORD"] },
+  }),
+  "shell-secret-and-new-line": scenario([forgetEnvFile, forgetEnvFile], {
+    services: { web: { env: ["LEVEL"], secret: ["DB_PASSWORD"] } },
+    shells: { owner: ["DB_PASSWORD"] },
+  }),
   "variable-of-ci": scenario([{ kind: "deploy", user: "ci" }, { kind: "deploy" }], {
     shells: { ci: ["REGION"] },
   }),

@@ -10,17 +10,24 @@ export interface Inputs {
   readonly buildArgs: Values;
 }
 
+export interface Store {
+  /** What `env set` has stored. */
+  readonly set: Values;
+  /** The lines of the private `.env` that deploys have stored. `env unset` leaves "none" in their place. */
+  readonly dotenv: Values;
+}
+
 /** The values that a service gets from a deploy with a build. The keys are those of an observation. */
 export function evaluate(
   project: Project,
   service: string,
   inputs: Inputs,
-  stored: Values,
+  { set, dotenv }: Store,
 ): Values {
   const { env = [], config = [], secret = [], builder } = project.services[service] ?? {};
   const known: Values = {
-    ...envFileValues(inputs.hasEnvFile),
-    ...stored,
+    ...(inputs.hasEnvFile ? envFileValues(true) : dotenv),
+    ...set,
     ...inputs.shell,
     MODE: "live",
     REVISION: String(inputs.revisions[service] ?? 0),

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import type { Values } from "../../../support/changes/project.ts";
-import { evaluate, type Inputs, select, without } from "./inputs.ts";
+import { evaluate, type Inputs, type Store, select, without } from "./inputs.ts";
 import type { Observation } from "./observe.ts";
 import {
   buildVariables,
@@ -25,6 +25,7 @@ interface Release {
   readonly inputs: ReadonlyMap<string, Inputs>;
   readonly lastDeploy: Inputs | undefined;
   readonly services: Observation;
+  readonly store: Store;
 }
 
 /** Remembers the inputs of each service, and checks each command against them. It uses no code of the product. */
@@ -32,6 +33,10 @@ export class Oracle {
   stored: Values = {};
   readonly releases = new Map<number, Release>();
   readonly #project: Project;
+  #dotenv: Values = {};
+  /** The variables that a shell has sent, and those of them that `env set` has replaced since. */
+  readonly #sent = new Set<string>();
+  readonly #replaced = new Set<string>();
   #inputs = new Map<string, Inputs>();
   #lastDeploy: Inputs | undefined;
 
@@ -44,16 +49,20 @@ export class Oracle {
       inputs: new Map(this.#inputs),
       lastDeploy: this.#lastDeploy,
       services,
+      store: this.releases.get(number)?.store ?? this.#store,
     });
   }
 
   /** `forced` has the services that were built with `--pull` or `--no-cache`. */
   checkDeploy(
     { named, flag }: Deploy,
-    given: Inputs,
+    sent: Inputs,
     forced: readonly string[],
     outcome: Outcome,
   ): void {
+    const given = this.#withoutReplacedShell(sent);
+    this.#dotenv = this.#dotenvAfter(given);
+    for (const name of Object.keys(sent.shell)) this.#sent.add(name);
     const { before, after } = outcome;
     const { services } = this.#project;
     const targets =
@@ -76,6 +85,9 @@ export class Oracle {
       const options = flag === "--no-build" ? [withImageOf(name), withImageOf(builder)] : [wanted];
       // A deploy that leaves out the builder may take the stack's last build.
       if (!covered.includes(builder)) options.push(withImageOf(builder));
+      // A secret stays if its own source has not changed, although a shell has brought another content.
+      if (this.#sent.size > 0 && outcome.output.includes("Kept secret"))
+        options.push({ ...wanted, ...select(before[name]?.values, "secret") });
       checkValues("a deploy", name, after[name]?.values, options);
       assert.ok(after[name]?.task, `a deployed service does not run: ${name}`);
       if (flag === "-V" && targets.includes(name))
@@ -97,6 +109,8 @@ export class Oracle {
   checkVariable(variable: string, value: string | undefined, outcome: Outcome): void {
     const { before, after, output } = outcome;
     this.stored = value ? { ...this.stored, [variable]: value } : without(this.stored, variable);
+    if (value && this.#sent.has(variable)) this.#replaced.add(variable);
+    if (!value && variable in this.#dotenv) this.#dotenv = { ...this.#dotenv, [variable]: "none" };
     for (const [name, previous] of this.#inputs) {
       // A value from the shell counts for one deploy, so the command replaces it.
       const inputs = { ...previous, shell: without(previous.shell, variable) };
@@ -119,29 +133,32 @@ export class Oracle {
     checkUnchanged(outcome, [...this.#inputs.keys()]);
   }
 
-  checkRollback(release: Release, keepsVariables: boolean, outcome: Outcome): void {
+  checkRollback(release: Release, restores: boolean, outcome: Outcome): void {
     const { before, after } = outcome;
     const previous = this.#inputs;
     [this.#inputs, this.#lastDeploy] = [new Map(release.inputs), release.lastDeploy];
-    for (const [name, inputs] of this.#inputs) {
+    if (restores) {
+      // A value that no release has applied is not undone.
+      const applied = Object.keys([...this.releases.values()].at(-1)?.store.set ?? {});
+      this.stored = { ...applied.reduce(without, this.stored), ...release.store.set };
+      this.#dotenv = release.store.dotenv;
+    }
+    for (const [name, earlier] of this.#inputs) {
       const old = release.services[name]?.values ?? {};
-      const options = [old];
-      if (keepsVariables) {
-        const current = { ...this.#evaluate(name, inputs), ...select(old, "image") };
-        const required = Object.keys(this.stored)
-          .filter((variable) => !this.#mayWait(name, inputs, variable))
-          .map((variable) => select(current, variable));
-        options[0] = Object.assign({}, old, ...required);
-        // The flag also retains rotated secrets, and a variable that was set since replaces the shell's.
-        options.push(
-          current,
-          { ...current, ...select(before[name]?.values, "secret") },
-          {
-            ...this.#evaluate(name, { ...inputs, shell: { ...inputs.shell, ...this.stored } }),
-            ...select(old, "image"),
-          },
-        );
-      }
+      const inputs = restores ? earlier : this.#withoutReplacedShell(earlier);
+      this.#inputs.set(name, inputs);
+      const current = this.#evaluate(name, inputs);
+      // A stored value stays, unless it is in the image. A variable that was removed since returns.
+      const kept = Object.keys(this.stored)
+        .filter((variable) => !this.#mayWait(name, inputs, variable))
+        .map((variable) => select(current, variable));
+      const options = restores
+        ? [old]
+        : [
+            Object.assign({}, old, ...kept, select(before[name]?.values, "secret")),
+            { ...current, ...select(old, "image") },
+            this.#returningValues(name, inputs, release),
+          ];
       checkValues("a rollback", name, after[name]?.values, options);
       assert.ok(
         after[name]?.task || (before[name] && !before[name].task),
@@ -161,7 +178,12 @@ export class Oracle {
     outcome: Outcome,
   ): void {
     const deployed = outcome.before[name]?.values ?? {};
-    const wanted = built ? this.#evaluate(name, built) : deployed;
+    const wanted = built
+      ? evaluate(this.#project, name, this.#withoutReplacedShell(built), {
+          set: this.stored,
+          dotenv: this.#dotenvAfter(built),
+        })
+      : deployed;
     checkValues("a one-off task", name, values, [
       wanted,
       { ...deployed, ...select(wanted, "image") },
@@ -192,8 +214,37 @@ export class Oracle {
     }
   }
 
+  // A variable that was removed since `release` has the value that was set last.
+  #returningValues(name: string, inputs: Inputs, { store, services }: Release): Values {
+    const last: Values = Object.assign(
+      {},
+      ...[...this.releases.values()].map((one) => one.store.set),
+    );
+    const had = Object.entries(last).filter(([key]) => key in store.set || key in store.dotenv);
+    const set = { ...Object.fromEntries(had), ...this.stored };
+    return {
+      ...evaluate(this.#project, name, inputs, { set, dotenv: this.#dotenv }),
+      ...select(services[name]?.values, "image"),
+    };
+  }
+
   #evaluate(name: string, inputs: Inputs): Values {
-    return evaluate(this.#project, name, inputs, this.stored);
+    return evaluate(this.#project, name, inputs, this.#store);
+  }
+
+  get #store(): Store {
+    return { set: this.stored, dotenv: this.#dotenv };
+  }
+
+  // The file never changes, so a deploy stores only the lines that the store has never had, and does not override.
+  #dotenvAfter({ hasEnvFile }: Inputs): Values {
+    const added = Object.keys(this.stored).reduce(without, envFileValues(false));
+    return hasEnvFile ? this.#dotenv : { ...added, ...this.#dotenv };
+  }
+
+  #withoutReplacedShell(inputs: Inputs): Inputs {
+    const replaced = [...this.#replaced].filter((name) => name in this.stored);
+    return { ...inputs, shell: replaced.reduce(without, inputs.shell) };
   }
 
   // A variable may wait for a deploy if it goes into a build, or into a text beside a value from the shell.
@@ -222,7 +273,7 @@ export class Oracle {
     ) {
       // Other warnings name the stored variables that a deploy overrides, or leaves pending.
       const overridden = Object.keys({ ...given.shell, ...given.buildArgs }).filter(
-        (name) => name in this.stored,
+        (name) => name in this.stored || name in this.#dotenv,
       );
       // They also name a --build-arg that the running image had.
       const hadArgument = Object.values(before).some(({ values }) =>
@@ -243,9 +294,8 @@ export class Oracle {
         if (source === productionEnvFile && given.hasEnvFile) continue;
         // A return to the stored value is what `env set` has asked for.
         if (source in this.stored && !(source in given.shell)) continue;
-        // Giving a variable its first value, as in `TAG=2 skep deploy`, is an ordinary deploy.
-        const hadValue = source in { ...envFileValues(inputs.hasEnvFile), ...inputs.shell };
-        if (source in given.shell && !hadValue) continue;
+        // A value in the shell, as in `TAG=2 skep deploy`, is meant.
+        if (source in given.shell) continue;
         const [wanted, intended] = [this.#evaluate(name, given), this.#evaluate(name, corrected)];
         const changed = Object.keys({ ...old, ...actual }).filter(
           (key) => actual && wanted[key] !== intended[key] && old[key] !== actual[key],

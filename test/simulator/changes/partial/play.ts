@@ -75,7 +75,7 @@ export class PartialPlay {
         );
       }
       case "rollback":
-        return await this.#rollBack(action.back, action.keepsVariables);
+        return await this.#rollBack(action.back, action.restores);
       case "run":
         return await this.#runOnce(action.service, action.builds);
       case "stray": {
@@ -144,17 +144,17 @@ export class PartialPlay {
     await this.#recordRelease();
   }
 
-  async #rollBack(back: number, keepsVariables: boolean): Promise<void> {
+  async #rollBack(back: number, restores: boolean): Promise<void> {
     const [number, release] = [...this.#oracle.releases].at(-1 - back) ?? [];
     if (release === undefined) return;
-    const line = `rollback shop --to ${number}${keepsVariables ? " --keep-variables" : ""}`;
+    const line = `rollback shop --to ${number}${restores ? " --restore-values" : ""}`;
     const outcome = await this.#skep(
       "rollback",
       line,
-      keepsVariables ? { refusal: /cannot get today's values/ } : {},
+      restores ? {} : { refusal: /--accept restore:shop/ },
     );
     if (outcome.isRefused) return;
-    this.#oracle.checkRollback(release, keepsVariables, outcome);
+    this.#oracle.checkRollback(release, restores, outcome);
     await this.#recordRelease();
   }
 

@@ -26,7 +26,7 @@ export type Action =
   | Deploy
   | { readonly kind: "edit" | "stop" | "start"; readonly services: readonly string[] }
   | { readonly kind: "set" | "unset"; readonly name: string }
-  | { readonly kind: "rollback"; readonly back: number; readonly keepsVariables: boolean }
+  | { readonly kind: "rollback"; readonly back: number; readonly restores: boolean }
   | { readonly kind: "run"; readonly service: string; readonly builds: boolean }
   | { readonly kind: "stray" | "second stack" };
 
@@ -68,7 +68,7 @@ function drawAction(random: Random, earlier: readonly Action[]): Action {
   const rollback: Action = {
     kind: "rollback",
     back: pick(1, 1, 2, 3),
-    keepsVariables: pick(true, false),
+    restores: pick(false, true),
   };
   return pick<Action>(
     ...[deploy, deploy, deploy, deploy, set, set, set, set, stop, reversal, reversal],

@@ -6,7 +6,7 @@ import { privateFiles } from "../../../support/changes/project.ts";
 /** The number of the commit in each checkout, by its folder. There is one branch. */
 export const heads = new Map<string, number>();
 
-const isPrivate = (path: string) => privateFiles.includes(basename(path));
+const isPrivate = (path: string) => privateFiles.includes(basename(path)) || path.endsWith(".key");
 const hashOf = (number: number | undefined) => String(number).padStart(8, "0").repeat(5);
 const hashIn = (folder: string) => hashOf(heads.get(folder));
 

@@ -397,7 +397,12 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
         bad("--to", "last", "the number of a revision"),
         bad("--to", "0", "the number of a revision"),
       ],
+      "--if-revision": [bad("--if-revision", "0", "the number of a revision")],
     },
+  },
+  "service resume": {
+    rest: ["web"],
+    rows: { "--if-revision": [bad("--if-revision", "last", "the number of a revision")] },
   },
   "stack rollback": {
     rest: ["shop"],
@@ -536,6 +541,9 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
       "--allow": { none: "the leader checks it: see test/unit/platform/manager/routes" },
     },
   },
+  "job ls": { rest: [], rows: list },
+  "job inspect": { rest: ["web-m5x2k9qa"], rows: inspect },
+  "job logs": { rest: ["web-m5x2k9qa"], rows: logChoice },
   "route ls": { rest: [], rows: list },
   "system df": { rest: [], rows: inspect },
   "image ls": { rest: [], rows: list },

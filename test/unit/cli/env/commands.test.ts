@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
 import { clusterStateDigest } from "../../../../src/platform/manager/data/repository/schedule.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
-import { checkout, idle, VariableStack } from "./variable-stack.ts";
+import { checkout, fileIn, idle, VariableStack } from "./variable-stack.ts";
 
 const compose = `services:
   web: { ${idle}, env_file: web.env, command: "serve \${PW:-changeme}", ports: ["\${WEB_PORT:-80}:80"], environment: { URL: $DB_URL } }
@@ -21,10 +22,8 @@ describe("the variables of a stack", () => {
     for (const flags of all) assert.match(await shop.skep(`deploy ${flags}`), /No changes/);
   };
 
-  before(() => {
-    [ann, ci] = [checkout(compose, files), checkout(compose)];
-  });
   beforeEach(async () => {
+    [ann, ci] = [checkout(compose, files), checkout(compose)];
     shop = new VariableStack(await ControlDaemon.start());
   });
   afterEach(() => shop.stop());
@@ -35,7 +34,7 @@ describe("the variables of a stack", () => {
       if (isOld) await shop.dropInputs();
       assert.match(
         await shop.skep(`deploy ${ci}`),
-        /has no \.env, so the stack keeps .*PW.*an empty \.env.*No changes/s,
+        /Kept the stack's \.env, which this checkout lacks.*No changes/s,
       );
       await isUnchanged(ci, ann, ci);
       assert.doesNotMatch(JSON.stringify([...shop.view.all("release")]), /unrelated/);
@@ -60,12 +59,13 @@ describe("the variables of a stack", () => {
     assert.doesNotMatch(await shop.skep(deploy), /still fetches/);
   });
 
-  it("of a missing file go in the ways that the deploy names", async () => {
+  it("go with `unset`, or with their lines", async () => {
     await shop.skep(`deploy ${ann}`);
     await shop.env("unset ROOT_PW");
     await isUnchanged(ci);
     assert.deepEqual(shop.container("shop_db")?.env, ["PW=hunter1"]);
-    await shop.skep(`deploy ${checkout(compose, { ".env": "" })} --accept values:.env`);
+    writeFileSync(fileIn(ann, ".env"), "");
+    await shop.skep(`deploy ${ann}`);
     assert.deepEqual(shop.container()?.args, ["serve", "changeme"]);
   });
 
@@ -88,9 +88,12 @@ describe("the variables of a stack", () => {
     await shop.env("set PW=hunter2 ROOT_PW=hunter3 WEB_PORT=81 NEW=1");
     assert.deepEqual(shop.container()?.env, ["NEW=1", "SIGNUPS=on", "URL=pg://u:hunter2@db"]);
     assert.deepEqual(shop.container("shop_db")?.env, ["NEW=1", "PW=hunter2", "ROOT_PW=hunter3"]);
-    assert.match(await shop.skep(`deploy ${ann}`), /override PW, WEB_PORT of \.env.*No changes/s);
+    assert.match(
+      await shop.skep(`deploy ${ann}`),
+      /Kept PW, WEB_PORT .* \.env differs.*No changes/s,
+    );
     assert.match(await shop.skep("stack history shop"), /variables: PW, ROOT_PW/);
-    assert.match(await shop.env("unset PW NEW"), /PW has its value of .env of .* again/);
+    assert.match(await shop.env("unset PW NEW"), /earlier value of PW from \.env is removed too/);
     await isUnchanged(ci, ann);
   });
 
@@ -146,12 +149,9 @@ describe("the variables of a stack", () => {
       assert.match(await shop.skep(`stack ${line} --show-values`), /hostname: .*hidden/i);
       assert.ok(JSON.parse(await shop.skep(`stack ${line} --format json`)));
     }
-    assert.match(
-      await shop.skep("rollback shop -d"),
-      /values of release 1 for PW, but a rollback leaves/,
-    );
+    await assert.rejects(shop.skep("rollback shop -d"), /earlier variable PW.*restore:shop/s);
+    await shop.skep("rollback shop -d --restore-values");
     assert.equal(shop.container()?.hostname, "hunter1");
-    assert.equal(shop.view.get("variables", "shop")?.variables[0]?.value, "hunter2");
   });
 
   it("are copied for the first deploy of another stack", async () => {

@@ -47,7 +47,7 @@ describe("a clone without env files", () => {
   });
 
   it("shows what the cluster keeps in `stack config`, which also works without one", async () => {
-    assert.match(await config(shop.daemon.address, clone), /MODE: kept\s+PW: \(hidden\)/);
+    assert.match(await config(shop.daemon.address, clone), /MODE: \(hidden\)\s+PW: \(hidden\)/);
     assert.match(await config(`${shop.daemon.address}-none`, fileOf(ann)), /PW: local/);
   });
 

@@ -41,7 +41,7 @@ describe("the stored env files of a stack", () => {
     assert.match(await store(".env"), /PW keeps the value.*No service changes/s);
     assert.match(
       await shop.skep("env ls -p shop"),
-      /^DB .* \.env +imported +\.env\.production of /m,
+      /^DB .* imported +the stored \.env\.production +the stored \.env$/m,
     );
     await isUnchanged();
   });
@@ -57,7 +57,7 @@ describe("the stored env files of a stack", () => {
 
   it("go to the stack that they name", async () => {
     await shop.skep(`env import ${fileIn(ann, ".env.staging")} -f ${fileIn(ann, "compose.yaml")}`);
-    assert.equal(await shop.skep("env ls -q -p shop"), "");
+    assert.doesNotMatch(await shop.skep("env ls -q -p shop"), /SIGNUPS/);
     await shop.skep(`deploy ${ann} -p staging`);
     assert.equal(shop.container("staging_web")?.hostname, "few");
   });
@@ -84,11 +84,10 @@ describe("the stored env files of a stack", () => {
     );
   });
 
-  it("keep their value however often its override is unset", async () => {
+  it("do not bring back a replaced value, however often it is unset", async () => {
     await shop.env("set ROOT=hunter3");
-    for (const _ of [1, 2]) assert.match(await shop.env("unset ROOT"), /--from-files/);
-    assert.deepEqual(shop.container("shop_db")?.env, ["ROOT=hunter0"]);
-    await shop.env("unset ROOT --from-files");
+    for (const _ of [1, 2]) await shop.env("unset ROOT");
+    await isUnchanged();
     assert.deepEqual(shop.container("shop_db")?.env, []);
     await shop.env("unset --all");
     assert.equal(shop.view.count("variables"), 0);
@@ -137,7 +136,7 @@ describe("the stored env files of a stack", () => {
     await shop.skep(`deploy ${version("old")}`);
     await shop.skep(`deploy ${version("new")}`);
     await shop.env("set PW=hunter2");
-    await shop.skep("rollback shop -d --to 2 --keep-variables");
+    await shop.skep("rollback shop -d --to 2");
     const { hostname, secrets = [] } = shop.container() ?? {};
     assert.deepEqual(
       [hostname, String(shop.view.get("secret", secrets[0]?.secretId ?? "")?.spec?.data)],

@@ -37,11 +37,11 @@ function rowOf({ name, byHand, hasNoCompose, ...deploy }: Given): string {
 }
 
 table("the source that `env ls` shows", rowOf, {
-  "is a private file": [{ name: "A", files: { "api.env": "A=1" } }, "api.env of ann | "],
+  "is a private file": [{ name: "A", files: { "api.env": "A=1" } }, "the stored api.env | "],
   "is a file in Git": [{ name: "A", files: { "git.env": "A=1" } }, "git.env in Git | "],
   "is the shell": [
     { name: "TAG", shell: { TAG: "2" }, files: { ".env": "TAG=1" } },
-    "the shell | .env of ann",
+    "the shell | the stored .env",
   ],
   "is the store, before all that it overrides": [
     {
@@ -50,16 +50,16 @@ table("the source that `env ls` shows", rowOf, {
       imported: { "api.env": "A=3" },
       files: { "git.env": "A=1", "api.env": "A=3" },
     },
-    "the store | the imported api.env, api.env of ann, git.env in Git",
+    "the store | the stored api.env, git.env in Git",
   ],
   "is the compose file": [{ name: "MODE" }, "the compose file | "],
   "is that of a variable that is passed on": [
     { name: "DB", files: { ".env": "DB=a" } },
-    ".env of ann | ",
+    "the stored .env | ",
   ],
   "is given for each service if they differ": [
     { name: "MODE", files: { "api.env": "MODE=a" } },
-    "api.env of ann (s_api); the compose file (s_web) | ",
+    "the stored api.env (s_api); the compose file (s_web) | ",
   ],
   "is a manual change": [
     { name: "MODE", byHand: ["MODE=x"] },

@@ -85,7 +85,7 @@ function write(tx: Transaction, spec: ServiceSpec | null, context: WriteContext)
   const service = must(tx.get("service", "service1"), "the service");
   return spec
     ? writeUpdate(tx, service, { spec, registryAuthFrom: "" }, context)
-    : writeRollback(tx, service, rollbackSpecOf(service).spec, context);
+    : writeRollback(tx, service, rollbackSpecOf(tx, service).spec, context);
 }
 
 table(

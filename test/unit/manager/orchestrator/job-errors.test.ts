@@ -4,7 +4,6 @@ import {
   failedRunOf,
   withJobFailure,
 } from "../../../../src/manager/orchestrator/modes/job-failure.ts";
-import { runEntries } from "../../../../src/platform/manager/health/journal/run-entries.ts";
 import {
   aNode,
   aService,
@@ -13,7 +12,7 @@ import {
   aTaskSpec,
 } from "../../../support/fakes/builders.ts";
 import { stateWith } from "../../../support/fakes/states.ts";
-import { having, table } from "../../../support/tables.ts";
+import { table } from "../../../support/tables.ts";
 
 const spec = aTaskSpec({ restart: { condition: "RESTART_NONE" } });
 const jobIteration = { index: 1 };
@@ -57,28 +56,5 @@ table(
     "does not count once the job was changed": [{ task: failed, isChanged: true }, undefined],
     "has failed if it still runs": [{ task: {} }, /had not ended/],
     "has not failed if it has completed": [{ task: { status: { state: "COMPLETE" } } }, undefined],
-  },
-);
-
-table(
-  "the journal's entry for a run with a failed task",
-  (state: "RUNNING" | "COMPLETE") => {
-    const pair = aServiceSpec({
-      task: spec,
-      replicatedJob: { totalCompletions: 2, maxConcurrent: 2 },
-    });
-    const object = attempt(failed);
-    const view = stateWith({
-      node: [aNode()],
-      service: [{ ...job, spec: pair }],
-      task: [object, attempt({ id: "other", slot: 1, status: { state } })],
-    });
-    return [
-      ...runEntries([{ table: "task", kind: "update", object, previous: attempt({}) }], view, 0),
-    ];
-  },
-  {
-    "waits for the other task": ["RUNNING", []],
-    "has the error once all have ended": ["COMPLETE", having([{ fact: { error: "exit 3" } }])],
   },
 );

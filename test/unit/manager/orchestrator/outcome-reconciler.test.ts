@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
-import { nextUpdateStatus } from "../../../../src/manager/control/pause-update.ts";
 import { currentRevisionOf, specAfterRollback } from "../../../../src/model/specs/revisions.ts";
 import { LeaderLoops } from "../../../support/fakes/leader-loops.ts";
 import { specWith } from "../../../support/raft/toy-cluster.ts";
@@ -50,7 +49,7 @@ describe("the outcome of a rollout on the leader", () => {
     assert.equal(target(), "v1x2");
   });
 
-  it("ends a pause whose cause has gone, after which a resume does nothing", async () => {
+  it("stays failed when the cause of a pause has gone, until a person acts", async () => {
     await deploy("v1");
     await pass(10);
     leader.behaviours.set("v1", "fails").set("v2", "fails");
@@ -62,8 +61,15 @@ describe("the outcome of a rollout on the leader", () => {
     );
     leader.behaviours.delete("v2");
     await pass(30);
-    const { updateStatus } = service();
-    assert.deepEqual([updateStatus?.state, outcome()], ["UPDATE_COMPLETED", "REVISION_COMPLETED"]);
-    assert.equal(nextUpdateStatus(service(), false, 0), updateStatus);
+    assert.deepEqual(
+      [service().updateStatus?.state, outcome()],
+      ["UPDATE_PAUSED", "REVISION_FAILED"],
+    );
+    await deploy("v2");
+    await pass(10);
+    assert.deepEqual(
+      [service().updateStatus?.state, outcome()],
+      ["UPDATE_COMPLETED", "REVISION_COMPLETED"],
+    );
   });
 });

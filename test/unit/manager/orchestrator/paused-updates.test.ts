@@ -51,7 +51,11 @@ table(
       { tasks: crashLoop, service: paused },
       "create v1 in 3 RUNNING",
     ],
-    "gets it until the new one is proven": [
+    "gets the new one in a pause in which all slots run that": [
+      { tasks: [next(1), next(2)], service: paused },
+      "create v2 in 3 RUNNING",
+    ],
+    "gets the stable one until the new one is proven": [
       { tasks: [old(1)], service: scaled },
       "create v1 in 3 RUNNING",
     ],
@@ -221,6 +225,14 @@ table("the next task of a slot after a failure", nextActions, {
     },
     "create v1 in 2 RUNNING",
   ],
+  "stays old with data although the new one runs in another slot": [
+    { tasks: [next(1), oldRetry(2)], service: { ...inPause, previousSpec: withData } },
+    "create v1 in 2 RUNNING",
+  ],
+  "has the undone revision in a rollback while that serves": [
+    { tasks: [...bothDown, old(2)], service: causedBy("CAUSE_ABANDONED_ROLLBACK") },
+    "create v1 in 1 RUNNING",
+  ],
   "stays old with data that the new one has never touched": [
     { tasks: [rejected, oldRetry(1)], service: { ...inPause, previousSpec: withData } },
     "create v1 in 1 RUNNING",
@@ -265,9 +277,9 @@ table("the next task of a slot after a failure", nextActions, {
 const recovered = [next(1, ended("FAILED", 62, 61)), old(1, born(80), seen("RUNNING", 81))];
 
 table("a pause after a failure", nextActions, {
-  "ends when all slots run the new revision": [{ tasks: [next(1), next(2)] }, "UPDATE_COMPLETED"],
-  "waits for their monitor period": [
-    { tasks: [next(1), next(2, seen("RUNNING", 98))] },
+  "stays when all slots run the new revision": [{ tasks: [next(1), next(2)] }, ""],
+  "waits for the monitor period of a restart": [
+    { tasks: [next(1), next(2, seen("RUNNING", 98))], service: { ...inPause, ...stable } },
     "wake at 103",
   ],
   "stays while an old task serves": [{ tasks: [next(1), old(2)] }, ""],
@@ -277,14 +289,6 @@ table("a pause after a failure", nextActions, {
     "",
   ],
   "stays if such a task was restarted": [{ tasks: [next(1)], service: pausedForResponses }, ""],
-  "is retried if it is a requested rollback": [
-    { tasks: recovered, service: causedBy("CAUSE_ROLLBACK") },
-    "retryRollback",
-  ],
-  "is given up if it is an automatic rollback": [
-    { tasks: recovered, service: causedBy("CAUSE_AUTOMATIC_ROLLBACK") },
-    "rollBack",
-  ],
 });
 
 describe("an old task that is started in a pause", () => {

@@ -4,22 +4,24 @@ import type { Service, ServiceInput } from "../../../../src/gen/skep/Service.ts"
 import type { ServiceSpec } from "../../../../src/gen/skep/ServiceSpec.ts";
 import { rollbackSpecOf } from "../../../../src/manager/control/rollback-spec.ts";
 import { withOutcomes } from "../../../../src/manager/orchestrator/revisions/record-outcome.ts";
+import { mayReturnToPrevious } from "../../../../src/manager/orchestrator/revisions/recovery.ts";
 import {
   withRestoredSpec,
   withRevertedSpec,
   withScaledSpec,
   withUpdatedSpec,
 } from "../../../../src/manager/orchestrator/revisions/replace-spec.ts";
-import { mayReturnToPrevious } from "../../../../src/manager/orchestrator/revisions/return-to-previous.ts";
 import { failUpdate } from "../../../../src/manager/orchestrator/update-status.ts";
 import { currentRevisionOf, revisionsWithSpecs } from "../../../../src/model/specs/revisions.ts";
 import { aService, aServiceSpec } from "../../../support/fakes/builders.ts";
+import { stateWith } from "../../../support/fakes/states.ts";
 import { refused, table } from "../../../support/tables.ts";
 
 const version = (image: string, replicas = 3) =>
   aServiceSpec({ task: { container: { image } }, replicated: { replicas } });
 const describeSpec = (spec: ServiceSpec | null | undefined) =>
   spec ? `${spec.task?.container?.image}x${spec.replicated?.replicas}` : "none";
+const emptyState = stateWith({});
 const write = { nowMs: 0 };
 
 /**
@@ -73,7 +75,7 @@ function afterStep(before: Service, step: Step, state: ReturnType<typeof stateOf
   }
   if (step.startsWith("rollback")) {
     const rollbackTo = Number(step.split(" ")[1] ?? 0);
-    const { spec: restored, restores } = rollbackSpecOf(service, { rollbackTo });
+    const { spec: restored, restores } = rollbackSpecOf(emptyState, service, { rollbackTo });
     return withRestoredSpec(service, restored, state, { ...write, restores });
   }
   if (step === "fail" || step === "abandon") {
@@ -187,7 +189,12 @@ table("the revisions", (steps: Step[]) => historyText(afterSteps(steps)), {
 
 table(
   "a paused rollback returns to the revision that it undoes",
-  (steps: Step[]) => mayReturnToPrevious(afterSteps([...steps, "outage", "rollback"])),
+  (steps: Step[]) => {
+    const service = afterSteps([...steps, "outage", "rollback"]);
+    const pause = failUpdate(service, "PAUSE_UPDATE", { taskId: "task", atMs: 0 }, 0);
+    assert.ok("status" in pause);
+    return mayReturnToPrevious({ ...service, specHistory: null, updateStatus: pause.status });
+  },
   {
     "if that has crashed": [["v1", "bad"], true],
     "but not if it has answered with errors": [["v1", "bad-answers"], false],
@@ -204,7 +211,10 @@ describe("a long history", () => {
 
   it("refuses a rollback whose rights were checked for another target", () => {
     const request = { authorizedTarget: 2 };
-    assert.throws(() => rollbackSpecOf(afterSteps(["v1", "v2"]), request), /out of sequence/);
+    assert.throws(
+      () => rollbackSpecOf(emptyState, afterSteps(["v1", "v2"]), request),
+      /out of sequence/,
+    );
   });
 });
 
@@ -215,7 +225,7 @@ table(
   "the history of a service that was stored without revisions, and its rollback",
   (given: ServiceInput) => {
     const service = aService({ spec: version("v2"), previousSpec: version("v1"), ...given });
-    return `${historyText(service)}: ${describeSpec(rollbackSpecOf(service).spec)}`;
+    return `${historyText(service)}: ${describeSpec(rollbackSpecOf(emptyState, service).spec)}`;
   },
   {
     "after an update by 0.6.0": [

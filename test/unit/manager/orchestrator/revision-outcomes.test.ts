@@ -46,9 +46,9 @@ table("a revision", (scene: Parameters<typeof assess>[0]) => assess(scene).outco
   "is open within the monitor period": [{ tasks: [next(1, seen("RUNNING", 98))] }, "OPEN"],
   "fails if its first tasks crash": [{ tasks: crashLoop, service: noUpdate }, "FAILED"],
   "fails with a pause": [{ tasks: crashLoop, service: paused }, "FAILED"],
-  "completes if it then recovers": [
+  "stays failed if it then recovers": [
     { tasks: crashLoop, service: paused, seconds: 110 },
-    "COMPLETED",
+    "FAILED",
   ],
   "stays failed while old tasks are left": [
     { tasks: [next(1), old(2)], service: paused, seconds: 400 },

@@ -58,7 +58,10 @@ table(
       { tasks: oneOff(complete, earlier, { spec: { ...newSpec, ...noRestart } }) },
       false,
     ],
-    "not after the update of a job": [{ tasks: oneOff(complete, earlier), spec: job }, false],
+    "whatever the version of a job, whose iteration counts": [
+      { tasks: oneOff(complete, earlier), spec: job },
+      true,
+    ],
     "not by a stop of the service": [
       { tasks: oneOff(shutDown), service: { stopped: true } },
       false,

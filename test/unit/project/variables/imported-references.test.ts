@@ -3,11 +3,11 @@ import fc from "fast-check";
 import type { InputsJson } from "../../../../src/api/wire/variables.ts";
 import type { StackModel } from "../../../../src/project/schema/stack-model.ts";
 import { noContext } from "../../../../src/project/semantics/draft.ts";
-import { checkoutNotes } from "../../../../src/project/variables/checkout-notes.ts";
-import { layeredText } from "../../../../src/project/variables/layered-text.ts";
+import { applyCommand } from "../../../../src/project/variables/edit-stored.ts";
 import { readCheckout } from "../../../../src/project/variables/read-checkout.ts";
+import { changedVariables } from "../../../../src/project/variables/recorded/changed-variables.ts";
 import { readChange } from "../../../../src/project/variables/recorded/read-change.ts";
-import { importedAt, importedFile } from "../../../../src/project/variables/stored-files.ts";
+import { importedFile } from "../../../../src/project/variables/stored-files.ts";
 import { table } from "../../../support/tables.ts";
 
 /** The keys of the only service, and the env files of its checkout by name. prod.env is a second `--env-file`. */
@@ -45,11 +45,8 @@ function deploy(given: Project, Inputs?: InputsJson) {
 }
 
 function withImport(inputs: InputsJson, text: string, path = ".env"): InputsJson {
-  const merged = layeredText(importedAt(inputs, path)?.Text ?? "", text);
-  const { Files = [], Marks = {} } = inputs.Imports ?? {};
-  const others = Files.filter(({ Path }) => Path !== path);
-  const file = importedFile(path === "a.env" ? "env" : "dotenv", path, merged);
-  return { ...inputs, Imports: { Files: [...others, file], Marks } };
+  const file = importedFile(path === "a.env" ? "env" : "dotenv", path, text);
+  return applyCommand(inputs, { kind: "import", file }, inputs.Files);
 }
 
 function change(from: InputsJson, to: InputsJson) {
@@ -117,17 +114,19 @@ describe("an unused variable of .env", () => {
     assert.ok("after" in readChange({ inputs: deployed, services: ["s_b"] }, to, context));
   });
 
-  it("is no longer recorded when no service lists the file", () => {
-    const { inputs } = deploy(project, withKeys("env_file: .env"));
-    assert.doesNotMatch(JSON.stringify(inputs), /private/);
+  it("does not leave the checkout", () => {
+    assert.doesNotMatch(JSON.stringify([deployed, deploy(project).store]), /private/);
   });
 
-  it("causes a warning if a checkout without the file needs it", () => {
-    const clone = { ...project, files: {} };
-    const warningsOf = (inputs: InputsJson) =>
-      checkoutNotes(checkoutOf(clone), deploy(clone, inputs)).warnings.join();
-    assert.equal(warningsOf(deployed), "");
-    assert.match(warningsOf(withImport(deployed, "DATA=$UNUSED")), /no value for UNUSED/);
+  it("needs an answer if a checkout without the file needs it", () => {
+    const findingsOf = (inputs: InputsJson) => {
+      const reading = deploy({ ...project, files: {} }, inputs);
+      const groups = [{ services: ["s_a"], inputs: deployed }] as const;
+      return changedVariables({ reading, groups }, ["s_a"], true).findings;
+    };
+    assert.deepEqual(findingsOf(deployed), []);
+    const [finding] = findingsOf(withImport(deployed, "DATA=$UNUSED"));
+    assert.match(`${finding?.name} ${finding?.text}`, /^values:.env has no value for UNUSED/);
   });
 });
 
@@ -139,6 +138,8 @@ describe("imports after a deploy", () => {
   );
   const line = fc
     .tuple(name, fc.nat(9), fc.array(reference, { maxLength: 2 }))
+    // In a cycle of references, any order is as good as another.
+    .filter(([key, , references]) => references.every((text) => (/\w/.exec(text)?.[0] ?? "") > key))
     .map(([key, digit, references]) => `${key}=${digit}${references}\n`);
   const text = fc.array(line, { maxLength: 4 }).map((lines) => lines.join(""));
   const projects = fc.record({

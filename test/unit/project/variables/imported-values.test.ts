@@ -1,15 +1,12 @@
 import type { ServiceSpecJson } from "../../../../src/api/wire/service.ts";
 import type { ValuesJson } from "../../../../src/api/wire/variables.ts";
-import {
-  applyStoredEdit,
-  type EnvCommand,
-  editOf,
-} from "../../../../src/project/variables/edit-stored.ts";
+import { applyCommand, type EnvCommand } from "../../../../src/project/variables/edit-stored.ts";
 import { roleOf } from "../../../../src/project/variables/import-role.ts";
 import { patchSpec } from "../../../../src/project/variables/recorded/patch-spec.ts";
 import {
   importedFile,
   overridesOf,
+  secretValues,
   storedDotenvs,
   storedText,
 } from "../../../../src/project/variables/stored-files.ts";
@@ -33,17 +30,13 @@ table(
   "the imported files",
   ([command, texts]: [EnvCommand, ValuesJson]) => {
     const stored = imports(texts);
-    return applyStoredEdit(stored, editOf(command, stored, []));
+    return applyCommand(stored, command, []);
   },
   {
     "all go with a clear": [[{ kind: "clear" }, both], imports({})],
-    "lose only the override with an unset": [
+    "keep only the place of a variable after an unset": [
       [unset, both],
-      imports({ ".env": "A=2" }, { A: "reset" }),
-    ],
-    "do so also if another file has lost the variable": [
-      [unset, { ...both, old: removed }],
-      imports({ ".env": "A=2", old: removed }, { A: "reset" }),
+      imports({ ".env": removed }),
     ],
     "lose the override to a new line": [
       [{ kind: "import", file: importedFile("dotenv", ".env", "A=3") }, both],
@@ -105,5 +98,25 @@ table(
     "keeps the digest of the tag that runs": [["web:0", "web:1"], pinned],
     "takes a new tag": [["web:1", "web:2"], "web:2"],
     "loses a digest that the file gives up": [[pinned, "web:1"], "web:1"],
+  },
+);
+
+table(
+  "secret values",
+  (text: string) => secretValues({ Stored: { A: "postgres", B: "hunter2" } }, [text]),
+  { "are those that no public text has": ["image: postgres", ["hunter2"]] },
+);
+
+table(
+  "a value that was imported singly",
+  (Path: string) =>
+    applyCommand(
+      { Stored: { A: "old" } },
+      { kind: "import", file: importedFile("dotenv", Path, "A=new") },
+      [],
+    ).Stored,
+  {
+    "stays a single value when a file brings it": [".env", { A: "new" }],
+    "yields to an import without a path": ["", {}],
   },
 );

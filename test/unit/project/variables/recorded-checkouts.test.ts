@@ -3,7 +3,8 @@ import type { InputFileJson, ValuesJson } from "../../../../src/api/wire/variabl
 import { noContext } from "../../../../src/project/semantics/draft.ts";
 import { noInputs } from "../../../../src/project/variables/changed-inputs.ts";
 import { checkoutNotes } from "../../../../src/project/variables/checkout-notes.ts";
-import { type Checkout, readCheckout } from "../../../../src/project/variables/read-checkout.ts";
+import { readCheckout } from "../../../../src/project/variables/read-checkout.ts";
+import type { Checkout } from "../../../../src/project/variables/read-inputs.ts";
 import { having, table } from "../../../support/tables.ts";
 
 interface Given {
@@ -56,26 +57,27 @@ const dotenvOf = (Text: string, Owner = "bob") => [{ Kind: "dotenv", Path: ".env
 const former = [{ Kind: "env", Path: "a.env", Text: "A=1", Owner: "bob" }];
 const records = (...files: object[]) =>
   having({ inputs: { Files: [{ Kind: "compose" }, ...files] } });
+const stores = (...Files: object[]) => having({ inputs: { Imports: { Files } } });
 
 table("the env files of a deploy", read, {
   "are kept after the project has moved": [
-    { keys: "env_file: a.env", former, checkout: { folderInRepository: "sub" } },
-    having({ retainedFiles: former }),
+    { keys: "env_file: ../a.env", former, checkout: { folderInRepository: "sub" } },
+    stores({ Path: "../a.env", Values: { A: "1" } }),
   ],
   "are not taken from another path": [
     { keys: "env_file: b.env", former },
-    having({ retainedFiles: [] }),
+    having({ ownFiles: { retained: [] } }),
   ],
   "include no extended file": [
-    { keys: "extends: {file: base.yml, service: a}" },
-    having({ localFiles: [] }),
+    { keys: "extends: {file: base.yml, service: a}", dotenv: "" },
+    having({ ownFiles: { local: [{ Path: ".env" }] } }),
   ],
   "stay for an inactive service": [
     { rest: "  b: {image: x, profiles: [p], env_file: a.env}", former },
-    records(...former),
+    records({ Path: "a.env", Text: "" }),
   ],
   "go if nothing needs them": [{ former }, records()],
-  "are one if the second is a fallback": [
+  "begin with a fallback": [
     {
       dotenv: "",
       checkout: {
@@ -85,11 +87,7 @@ table("the env files of a deploy", read, {
         ],
       },
     },
-    records({ Kind: "dotenv", Text: "A=1\n" }),
-  ],
-  "keep their owner with the same values": [
-    { dotenv: "A=1", former: dotenvOf("A=1") },
-    records({ Owner: "bob" }),
+    records({ Path: ".env" }, { Path: "../.env" }),
   ],
   "are recorded without a huge compose file": [
     { dotenv: "A=1", rest: "#".repeat(512 * 1024) },
@@ -134,11 +132,6 @@ table("the notes of a deploy", read, {
     { keys: "user: $A, hostname: $B", released: "services: {a: {user: ann}}" },
     having({ warnings: [/whether that had B;/] }),
   ],
-  "warn of other compose files in the missing .env": [
-    { former: dotenvOf("COMPOSE_FILE=g.yml") },
-    having({ warnings: [/COMPOSE_FILE=g.yml/] }),
-  ],
-  "do not warn of the same files": [{ former: dotenvOf("COMPOSE_FILE=f.yml") }, silent],
 });
 
 const withEnvFile = (text: string) => ({
@@ -148,12 +141,7 @@ const withEnvFile = (text: string) => ({
 });
 
 table("the owner of an env file", read, {
-  "changes with its values": [withEnvFile("A=2"), records({ Owner: "ann" })],
-  "stays with the same values": [withEnvFile("A=1"), records({ Owner: "bob" })],
-  "is recorded for each line": [
-    withEnvFile("A=1\nB=2"),
-    records({ Owner: "ann", LineOwners: { A: "bob" } }),
-  ],
+  "is the checkout, which sends no text": [withEnvFile("A=2"), records({ Owner: "ann", Text: "" })],
   "is Git if that tracks the file": [
     { ...withEnvFile("A=2"), checkout: { readText: () => "A=2", isTracked: () => true } },
     records({ Owner: "git" }),
@@ -173,13 +161,14 @@ table("the owner of an env file", read, {
 });
 
 table("the variables that a release records", read, {
-  "are the used ones, the recorded ones and Compose's": [
-    { dotenv: "A=1\nB=1\nC=1\nCOMPOSE_X=1", former: dotenvOf("B=1") },
-    records({ Text: "A=1\nB=1\nCOMPOSE_X=1\n" }),
+  "are the used ones and Compose's": [
+    { dotenv: "A=1\nC=1\nCOMPOSE_X=1" },
+    stores({ Text: "A=1\nCOMPOSE_X=1\n" }),
   ],
+  "name the unused ones": [{ dotenv: "A=1\nC=1" }, records({ Text: "", OmittedNames: ["C"] })],
   "are the cluster's if the checkout has no .env": [
     { former: dotenvOf("A=1") },
-    records({ Text: "A=1\n", Owner: "bob" }),
+    stores({ Values: { A: "1" } }),
   ],
   "are none for an empty .env": [{ dotenv: "" }, records({ Text: "" })],
   "keep several files apart": [
@@ -192,7 +181,7 @@ table("the variables that a release records", read, {
         ],
       },
     },
-    records({ Kind: "dotenv" }, { Path: "a" }, { Path: "b" }),
+    records({ Path: "a" }, { Path: "b" }),
   ],
   "include the files of inactive services": [
     {
@@ -219,22 +208,11 @@ table("the variables that a release records", read, {
 table("the origin of a deploy's values", read, {
   "is named if a stored one differs": [
     { dotenv: "A=1\nB=1", stored: { A: "2", B: "1" } },
-    having({ lines: [/override A of \.env/], warnings: [] }),
+    having({ lines: [/^Kept A as stored, although this checkout's \.env differs/], warnings: [] }),
   ],
   "is named for a missing env file": [
     { keys: "env_file: a.env", former },
-    having({ lines: [/has no a\.env, so the stack keeps its values of A/] }),
-  ],
-  "is not a missing file whose values are stored": [
-    { keys: "env_file: a.env", former, stored: { A: "2" } },
-    having({ lines: [] }),
-  ],
-  "is .env after a deploy with --env-file": [
-    {
-      keys: "env_file: a.env",
-      former: [...former, { Kind: "dotenv", Path: "prod", Text: "B=1", Owner: "" }],
-    },
-    having({ lines: [/has no \.env/, /has no a\.env/] }),
+    having({ lines: [/^Kept the stack's a\.env/] }),
   ],
   "is not the shell for an unused variable": [
     { stored: { B: "1" }, shell: { B: "2" } },

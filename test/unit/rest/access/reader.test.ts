@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import type { ConfigJson } from "../../../../src/api/wire/config.ts";
+import type { StartedRunJson } from "../../../../src/api/wire/run.ts";
 import type { ServiceJson } from "../../../../src/api/wire/service.ts";
 import { must } from "../../../../src/base/assert.ts";
 import { exportStack } from "../../../../src/project/export/export-stack.ts";
@@ -57,10 +58,13 @@ const queries: Readonly<Record<string, string>> = {
   "/system/disks": "local=1",
   "/containers/{id}/stats": "stream=0",
   ...Object.fromEntries(
-    ["/services/{id}", "/tasks/{id}", "/stacks/{name}", "/containers/{id}"].map((parent) => [
-      `${parent}/logs`,
-      "stdout=1",
-    ]),
+    [
+      "/services/{id}",
+      "/tasks/{id}",
+      "/stacks/{name}",
+      "/containers/{id}",
+      "/swarm/runs/{name}",
+    ].map((parent) => [`${parent}/logs`, "stdout=1"]),
   ),
 };
 /** These routes need a registry, a proxy or a repository of backups. */
@@ -74,6 +78,7 @@ const unavailable = [
 describe("the right to read", () => {
   let shop: VariableStack;
   let api: GuardedApi;
+  let runName: string;
 
   before(async () => {
     shop = new VariableStack(await ControlDaemon.start());
@@ -89,6 +94,9 @@ describe("the right to read", () => {
     }
     await api.allowed("root", "POST /secrets/create", { Name: "key", Data: btoa(forgotten) });
     await plantOnNode(shop.daemon);
+    const command = { Detach: true, Cmd: ["psql", forgotten] };
+    runName = (await api.allowed<StartedRunJson>("root", "POST /services/shop_web/run", command))
+      .Name;
     const service = must(shop.view.byName("service", "shop_web"), "the service");
     const task = completeObject("task", {
       id: taskId,
@@ -111,6 +119,7 @@ describe("the right to read", () => {
   async function read(user: string, pattern: string): Promise<{ status: number; text: string }> {
     const path = pattern
       .replace("{number}", "1")
+      .replace("runs/{name}", `runs/${runName}`)
       .replace(/\{.*?\}/, subjects[pattern.split("/")[1] ?? ""] ?? "x");
     const caller = { user, via: "tls", from: "192.0.2.1", disconnect() {} } as const;
     const request = { method: "GET", path: `${path}?${queries[pattern] ?? ""}`, caller };
@@ -139,7 +148,14 @@ describe("the right to read", () => {
   for (const pattern of [
     ...["/services", "/services/{id}/revisions", "/tasks", "/configs", "/networks"],
     ...["/stacks/{name}/releases/{number}", "/containers/json", "/containers/{id}/json"],
-    ...["/containers/{id}/top", "/volumes", "/swarm/volumes", "/system/df", "/events"],
+    ...[
+      "/containers/{id}/top",
+      "/volumes",
+      "/swarm/volumes",
+      "/system/df",
+      "/events",
+      "/swarm/runs",
+    ],
   ]) {
     it(`shows the values at ${pattern} with the right to deploy, or to read variables`, async () => {
       for (const user of ["ci", "proxy"]) assert.match((await read(user, pattern)).text, /planted/);

@@ -20,6 +20,7 @@ import {
 import { specName } from "../../../../model/object-name.ts";
 import { hasSucceeded, releasesOf } from "../../../../model/releases.ts";
 import { isGlobal } from "../../../../model/service-mode.ts";
+import { currentRevisionOf } from "../../../../model/specs/revisions.ts";
 import { sameServiceSpec } from "../../../../model/specs/same-specs.ts";
 import { copiesOn } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
@@ -260,8 +261,9 @@ function undoAdvice(
       ({ path, source, location }) =>
         path === record.path && source === record.source && location === record.location,
     );
-  if (!isWholeStack && old.id !== "")
-    return `\`skep service rollback ${specName(old.spec)}\` returns to it`;
+  const service = isWholeStack ? undefined : view.get("service", old.id);
+  if (service !== undefined)
+    return `\`skep service rollback ${specName(old.spec)} --to ${currentRevisionOf(service).number}\` returns to it`;
   const release = releasesOf(view, stack).find(
     (release) => hasSucceeded(release) && release.steps.some(hasRecord),
   );

@@ -1,8 +1,10 @@
 import { composeServiceLabel } from "../../../../api/syntax/compose-labels.ts";
+import { variableOf } from "../../../../api/syntax/secret-variable.ts";
 import { routesLabel } from "../../../../api/syntax/service-labels.ts";
 import { describeStorage } from "../../../../api/syntax/storage-path.ts";
 import { must } from "../../../../base/assert.ts";
 import { ClusterError, failedPrecondition, invalidArgument } from "../../../../base/errors.ts";
+import type { ContainerSpec } from "../../../../gen/skep/ContainerSpec.ts";
 import type { ExecCommand } from "../../../../gen/skep/ExecCommand.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { Task, TaskInput } from "../../../../gen/skep/Task.ts";
@@ -88,7 +90,7 @@ export function planOneOff(
       serviceId: "",
       nodeId,
       jobIteration: null,
-      logDriver: null,
+      logDriver: request.isDetached ? template.logDriver : null,
     },
     warnings:
       sharedVolumes.length > 0
@@ -164,7 +166,7 @@ function nodeFor(view: StoreView, template: Task, running: readonly Task[]): str
 function oneOffSpec(template: Task, command: ExecCommand): TaskSpecInput {
   const spec = must(template.spec, "the task's spec");
   const original = must(spec.container, "the task's container");
-  const { entrypoint } = must(command.oneOff, "the request for a task");
+  const { entrypoint, isDetached } = must(command.oneOff, "the request for a task");
   const container = {
     ...original,
     // Drop user labels, so that label-driven reverse proxies do not discover this container.
@@ -178,28 +180,38 @@ function oneOffSpec(template: Task, command: ExecCommand): TaskSpecInput {
     args: command.args.length + entrypoint.length > 0 ? command.args : original.args,
     user: command.user || original.user,
     dir: command.workingDir || original.dir,
-    // These settings apply to the idle PID 1, not to the command.
-    tty: false,
     openStdin: false,
-    init: "false",
-    stopSignal: "SIGKILL",
+    ...(isDetached
+      ? { tty: command.tty, ...withVariables(original, command.env) }
+      : // These settings apply to the idle PID 1, not to the command.
+        { tty: false, init: "false", stopSignal: "SIGKILL" }),
   };
   checkContainer(container, template.serviceAnnotations?.labels);
   const { limits = null, reservations = null } = spec.resources ?? {};
+  const overhead = isDetached ? { memoryBytes: 0, pids: 0 } : initOverhead;
   return {
     ...spec,
-    oneOff: { serviceId: template.serviceId },
+    oneOff: { serviceId: template.serviceId, ...(isDetached && { isDetached }) },
     container: { ...container, healthcheck: { test: ["NONE"] } },
     // Reserve no CPU or memory, so that the command can run on a node that the service has fully reserved.
     resources: {
       limits: limits && {
         ...limits,
-        memoryBytes: limits.memoryBytes > 0 ? limits.memoryBytes + initOverhead.memoryBytes : 0,
-        pids: limits.pids > 0 ? limits.pids + initOverhead.pids : 0,
+        memoryBytes: limits.memoryBytes > 0 ? limits.memoryBytes + overhead.memoryBytes : 0,
+        pids: limits.pids > 0 ? limits.pids + overhead.pids : 0,
       },
       reservations: reservations && { ...reservations, nanoCpus: 0, memoryBytes: 0 },
     },
-    logDriver: { name: "none" },
+    logDriver: isDetached ? spec.logDriver : { name: "none" },
     networks: spec.networks.map((network) => ({ ...network, aliases: [] })),
+  };
+}
+
+// The user's variables are no templates, and replace those that secrets set.
+function withVariables({ env, secrets }: ContainerSpec, variables: readonly string[]) {
+  const names = variables.map((text) => text.replace(/=.*/s, ""));
+  return {
+    env: [...env, ...variables.map((text) => text.replaceAll("{{", '{{"{{"}}'))],
+    secrets: secrets.filter(({ file }) => !names.includes(variableOf(file?.name) ?? "")),
   };
 }

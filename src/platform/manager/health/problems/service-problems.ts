@@ -1,6 +1,7 @@
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import { runningAtMs } from "../../../../manager/orchestrator/task-queries.ts";
+import { awaitsPerson } from "../../../../manager/orchestrator/update-status.ts";
 import { isJob } from "../../../../model/service-mode.ts";
 import { isScaledToZero } from "../../../../model/stopped-service.ts";
 import { timestampMs } from "../../../../model/time.ts";
@@ -45,6 +46,7 @@ export function serviceProblems(view: StoreView, service: Service, nowMs: number
   const { fault, updateFault } = health;
   const isOldRollback =
     updateFault?.kind === "rolled-back" &&
+    !awaitsPerson(service) &&
     nowMs - timestampMs(service.updateStatus?.completedAt) > rollbackProblemTtlMs;
   const updateText = isOldRollback ? "" : updateFaultText(view, service, health);
   return [

@@ -14,12 +14,14 @@ import { type Removals, unlessInUse } from "./removal-reconciler.ts";
 export const startTimeoutMs = 10 * 60_000;
 /** The time for the task to stop, and for a client that is still connected to remove the objects itself. */
 export const removalDelayMs = 20_000;
+/** How long the service of a detached command stays after its end, because it holds the run's result. */
+export const resultRetentionMs = 24 * 3_600_000;
 
 const tables = ["service", ...fileTables] as const;
 
 /**
  * Removes the temporary objects of a `service run` whose client has gone. The one-off task is their lease, because it
- * lives as long as the client's connection. A key names the objects of one run.
+ * lives as long as the client's connection, or a detached command. A key names the objects of one run.
  */
 export class TemporaryObjects implements Reconciler {
   readonly name = "temporary objects";
@@ -56,10 +58,15 @@ export class TemporaryObjects implements Reconciler {
     if (objects.length === 0) this.#endedAtMs.delete(key);
     if (objects.length === 0 || objects.some(({ id }) => isInUse(view, id))) return { changes: [] };
     const endedAtMs = this.#endedAtMs.get(key);
-    const dueAtMs =
+    const unusedAtMs =
       endedAtMs === undefined
         ? Math.max(...objects.map(({ createdAtMs }) => createdAtMs)) + startTimeoutMs
         : endedAtMs + removalDelayMs;
+    const resultTimes = objects
+      .flatMap(({ id }) => view.get("service", id)?.runs?.runs ?? [])
+      .filter(({ oneOff }) => oneOff?.isDetached)
+      .map(({ endedAt }) => timestampMs(endedAt) + resultRetentionMs);
+    const dueAtMs = Math.max(unusedAtMs, ...resultTimes);
     if (nowMs < dueAtMs) return { changes: [], wakeAtMs: dueAtMs };
     return {
       changes: objects.map(({ table, id }) =>

@@ -8,7 +8,8 @@ import type { StoreView } from "../../../../store/store-view.ts";
 export function heldIds(holder: Service | Release, table: FileTable): string[] {
   const idsIn = (spec: ServiceSpec | null) => filesOf(spec?.task, table).map(([id]) => id);
   const isRelease = "steps" in holder;
-  if (!isRelease) return [holder.spec, holder.previousSpec].flatMap(idsIn);
+  if (!isRelease)
+    return [holder.spec, holder.previousSpec, holder.lastRun?.spec ?? null].flatMap(idsIn);
   return [
     ...holder.steps.flatMap(({ spec, before }) => [spec, before]).flatMap(idsIn),
     // A release may also include versions that none of its specs references.

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { must } from "../../../../base/assert.ts";
 import { ClusterError } from "../../../../base/errors.ts";
+import type { FileSource } from "../../../../gen/skep/FileSource.ts";
 import type { FileTable } from "../../../../manager/common/file-references.ts";
 import {
   type FileObject,
@@ -14,7 +15,9 @@ import { validateSecretSpec } from "../../../../model/validate/secret.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { checkUserCertificate } from "../../certificates/user-certificates.ts";
 import { checkNotForRepository } from "../../data/repository/spec.ts";
+import { sourcesOf } from "./deployed-content.ts";
 import { checkContentForRoutes } from "./route-files.ts";
+import { digestOf, withReplaced } from "./sources.ts";
 
 export interface PutResult {
   /** The version that is current now. */
@@ -26,19 +29,23 @@ export interface PutResult {
 /**
  * Stores `spec` as the current version of a secret or config, without updating any service. An earlier version with the
  * same content is reused, so that its services need not restart. Throws INVALID_ARGUMENT for an invalid spec, and the
- * errors of `supersede`.
+ * errors of `supersede`. Only a deploy gives `deployedSources`; otherwise those of the current version stay.
  */
 export function putVersion(
   tx: Transaction,
   table: FileTable,
   spec: FileSpec,
   context: { readonly nowMs: number; newId(): string },
+  deployedSources?: readonly FileSource[],
 ): PutResult {
   if (table === "secret") validateSecretSpec({ driver: null, ...spec });
   else validateConfigSpec(spec);
   const current = tx.byName(table, nameOf({ spec }));
   if (table === "secret") checkUserCertificate(spec, current?.spec, context.nowMs);
   const found = findVersion(tx, table, spec);
+  const known = deployedSources ?? (current ? sourcesOf(tx, table, current) : []);
+  const replaced = current && found !== current ? replacedDigests(tx, table, current, found) : [];
+  const sources = sourcesField(replaced.reduce(withReplaced, [...known]));
   if (found !== current) checkContentForRoutes(tx, table, spec);
   if (current !== undefined && found?.id !== current.id)
     supersede(tx, table, current, context.nowMs);
@@ -47,7 +54,7 @@ export function putVersion(
   const annotations = { name, labels: { ...spec.annotations?.labels } };
   if (found === undefined) {
     const id = context.newId();
-    tx.create(table, { id, spec: { ...spec, annotations } });
+    tx.create(table, { id, spec: { ...spec, annotations }, ...sources });
     return { id, outcome: current === undefined ? "created" : "changed" };
   }
   const { superseded, ...version } = found;
@@ -55,8 +62,16 @@ export function putVersion(
     ...version.spec?.annotations?.labels,
   });
   // Writing the version without its `superseded` field makes it current.
-  if (superseded || hasNewLabels) {
-    tx.update(table, { ...version, spec: { ...must(version.spec, "the spec"), annotations } });
+  if (
+    superseded ||
+    hasNewLabels ||
+    !isDeepStrictEqual(sources, sourcesField(version.sources?.items ?? []))
+  ) {
+    tx.update(table, {
+      ...version,
+      ...sources,
+      spec: { ...must(version.spec, "the spec"), annotations },
+    });
   }
   return { id: found.id, outcome: superseded ? "changed" : "unchanged" };
 }
@@ -76,6 +91,36 @@ export function makeCurrent(tx: Transaction, table: FileTable, id: string, nowMs
   return true;
 }
 
+/**
+ * Like `makeCurrent`, for a rollback. A secret's sources stay as they are now, so that deploying their unchanged files
+ * does not undo it. A config is code, which the next deploy brings again.
+ */
+export function restoreVersion(
+  tx: Transaction,
+  table: FileTable,
+  id: string,
+  nowMs: number,
+): boolean {
+  const current = tx.byName(table, nameOf(must(tx.get(table, id), "the version")));
+  const sources = current && table === "secret" ? sourcesOf(tx, table, current) : [];
+  if (!makeCurrent(tx, table, id, nowMs)) return false;
+  if (sources.length > 0)
+    tx.update(table, { ...must(tx.get(table, id), "the version"), ...sourcesField(sources) });
+  return true;
+}
+
+// A rollback restores a config's earlier sources, which do not know the versions that it has undone.
+function replacedDigests(
+  view: StoreView,
+  table: FileTable,
+  current: FileObject,
+  next: FileObject | undefined,
+): string[] {
+  const others = table === "config" ? versionsOf(view, table, nameOf(current)) : [];
+  const earlier = others.filter(({ id }) => id !== current.id && id !== next?.id);
+  return [...earlier, current].flatMap(({ spec }) => (spec ? digestOf(spec.data) : []));
+}
+
 /** Finds a current or superseded version with the same name and content as `spec`. */
 function findVersion(view: StoreView, table: FileTable, spec: FileSpec): FileObject | undefined {
   const hasContent = (candidate: FileObject): boolean =>
@@ -90,5 +135,12 @@ function findVersion(view: StoreView, table: FileTable, spec: FileSpec): FileObj
 /** Marks the current version as superseded. Throws INVALID_ARGUMENT for a secret that the backup repository uses. */
 function supersede(tx: Transaction, table: FileTable, current: FileObject, nowMs: number): void {
   if (table === "secret") checkNotForRepository(tx, nameOf(current));
-  tx.update(table, { ...current, superseded: toTimestamp(nowMs) });
+  // An undo makes this version current again, and with it the sources as they are now.
+  const sources = sourcesField(sourcesOf(tx, table, current));
+  tx.update(table, { ...current, ...sources, superseded: toTimestamp(nowMs) });
+}
+
+function sourcesField(sources: readonly FileSource[]): Pick<FileObject, "sources"> {
+  const items = sources.map(({ name, digest }) => ({ name, digest }));
+  return items.length === 0 ? {} : { sources: { items } };
 }

@@ -5,7 +5,7 @@ import type { ServiceInputs } from "../../../../gen/skep/ServiceInputs.ts";
 
 // A group (`ServiceInputs`) lists services, with the compose files and variables of their last deploy.
 
-/** Above this size, the oldest groups are dropped, and their services fall back to the inputs of the latest deploy. */
+/** Above this size, the oldest groups lose their inputs, so `skep env` leaves its changes to the next deploy. */
 const earlierLengthMax = 1024 * 1024;
 
 /**
@@ -29,12 +29,12 @@ export function withEarlierInputs(
       recorded,
       recorded.services.filter((name) => skippedServices.includes(name)),
     );
-    if (group.services.length === 0 || !group.files.some(({ kind }) => kind === "compose"))
-      continue;
+    if (group.services.length === 0) continue;
     // A group with the same inputs as this deploy needs no record of its own.
     if (isDeepStrictEqual(group, groupOf(inputs, group.services))) continue;
     length += JSON.stringify(group).length;
-    if (length <= earlierLengthMax) groups.push(group);
+    const unrecorded = { ...group, stored: {}, imports: null, shell: {}, files: [] };
+    groups.push(length <= earlierLengthMax ? group : unrecorded);
   }
   return {
     ...request,

@@ -18,7 +18,7 @@ export function admitInputs(
   release: Release,
   current: Release | undefined,
 ): string[] {
-  const hasRead = request.revision || request.origin?.inputs;
+  const hasRead = request.isRollback || request.revision || request.origin?.inputs;
   const warnings = hasRead ? [] : admitUnreadVariables(tx, request, release);
   checkClientKeptInputs(tx, request, current);
   admitChange(tx, changeOf(release));
@@ -27,8 +27,8 @@ export function admitInputs(
 
 /** Stores the variables that a release changes. Not called for failed releases, so bad values are not persisted. */
 export function storeChangedVariables(tx: Transaction, release: Release, nowMs: number): void {
-  const { changed = [], nextImports } = release.origin?.inputs ?? {};
-  if (changed.length > 0 || nextImports) writeChange(tx, changeOf(release), nowMs);
+  const { changed = [], nextImports, shell } = release.origin?.inputs ?? {};
+  if (changed.length > 0 || nextImports) writeChange(tx, changeOf(release), nowMs, shell);
 }
 
 /** For a request that changes no service, copies its inputs (compose files and variables) to the current release. */

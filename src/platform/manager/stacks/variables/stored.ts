@@ -5,6 +5,7 @@ import type { ChangeVariablesRequest } from "../../../../gen/skep/ChangeVariable
 import type { Imports } from "../../../../gen/skep/Imports.ts";
 import { toTimestamp } from "../../../../model/time.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
+import { replacedAfter } from "./replaced-values.ts";
 
 /** The maximum number of stacks with variables. */
 const stacksMax = 1_000;
@@ -14,18 +15,12 @@ export function storedValues(view: StoreView, stack: string): Map<string, string
 }
 
 export function storedImports(view: StoreView, stack: string): Imports {
-  return view.get("variables", stack)?.imports ?? { files: [], marks: {} };
+  return view.get("variables", stack)?.imports ?? { files: [], marks: {}, replaced: [] };
 }
 
 /** The names and values in the imported env files. A name may occur more than once. */
 export function importedValues(imports: Imports | null | undefined): [string, string][] {
   return (imports?.files ?? []).flatMap(({ values }) => Object.entries(values));
-}
-
-/** Whether a client that ignores the imported env files would get different values. */
-export function importsAffectValues({ files, marks }: Imports): boolean {
-  // `marks` has the last `env set` or `env unset` of each variable. "removed" suppresses it in all files.
-  return files.length > 0 || Object.values(marks).includes("removed");
 }
 
 /** Throws INVALID_ARGUMENT past a limit. */
@@ -43,11 +38,12 @@ export function admitChange(
   }
 }
 
-/** Writes a validated change. Unchanged variables and files keep their author. */
+/** Writes a validated change. Unchanged variables and files keep their author. `shell` is that of its deploy. */
 export function writeChange(
   tx: Transaction,
   { stack, values, removed, imports: newImports, user }: ChangeVariablesRequest,
   nowMs: number,
+  shell: Readonly<Record<string, string>> = {},
 ): void {
   const stored = tx.get("variables", stack);
   const byName = new Map(stored?.variables.map((variable) => [variable.name, variable]));
@@ -58,17 +54,35 @@ export function writeChange(
   const variables = [...byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
   const before = storedImports(tx, stack);
   const { files, marks } = newImports ?? before;
-  const imports = {
+  const sources = newImports?.sources ?? before.sources;
+  const written = {
     marks,
     files: files.map((file) => {
-      const same = before.files.find(({ path, text }) => path === file.path && text === file.text);
+      const same = before.files.find(
+        (old) => old.path === file.path && isDeepStrictEqual(old.values, file.values),
+      );
       return { ...file, user: same?.user ?? user, at: same?.at ?? toTimestamp(nowMs) };
     }),
+    ...(sources && { sources }),
+    replaced: newImports?.replaced ?? [],
   };
-  if (variables.length === 0 && isEmpty(imports)) removeVariables(tx, stack);
+  const replaced = replacedAfter(
+    { variables: stored?.variables ?? [], imports: before },
+    { variables, imports: written },
+    shell,
+  );
+  const imports = { ...written, replaced };
+  if (variables.length === 0 && isEmpty(imports) && !sources?.sources.length)
+    removeVariables(tx, stack);
   else if (stored === undefined) tx.create("variables", { id: stack, variables, imports });
   else if (!isDeepStrictEqual([variables, imports], [stored.variables, before]))
     tx.update("variables", { ...stored, variables, imports });
+}
+
+/** For a stack that is removed: if it has no stored value, nothing remains for its sources to undo. */
+export function removeUnusedSources(tx: Transaction, stack: string): void {
+  if (storedValues(tx, stack).size === 0 && isEmpty(storedImports(tx, stack)))
+    removeVariables(tx, stack);
 }
 
 function isEmpty(imports: Imports | null | undefined): boolean {

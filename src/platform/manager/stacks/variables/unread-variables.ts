@@ -1,11 +1,11 @@
-import { maskOf } from "../../../../api/syntax/variables/mask.ts";
+import { type ChangedTexts, lostValues } from "../../../../api/syntax/variables/lost-values.ts";
 import { failedPrecondition } from "../../../../base/errors.ts";
 import type { CreateReleaseRequest } from "../../../../gen/skep/CreateReleaseRequest.ts";
 import type { Release } from "../../../../gen/skep/Release.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { hiddenOf } from "./hidden.ts";
-import { importedValues, importsAffectValues, storedImports, storedValues } from "./stored.ts";
+import { importedValues, storedImports, storedValues } from "./stored.ts";
 
 /**
  * Checks a request from a client that has not read the stack's stored variables: the web console, or a program that
@@ -18,19 +18,11 @@ export function admitUnreadVariables(
 ): string[] {
   const { stack } = release;
   const [stored, imports] = [storedValues(view, stack), storedImports(view, stack)];
-  const unread = [...stored, ...importedValues(imports)];
-  if (request.isRollback) {
-    const used = new Map(Object.entries(release.origin?.inputs?.stored ?? {}));
-    const differing = [...stored.keys(), ...used.keys()].filter(
-      (name) => stored.get(name) !== used.get(name),
-    );
-    const names = [...new Set([...differing, ...lostNames(view, release, unread)])];
-    if (names.length === 0) return [];
-    return [
-      `the services get the values of release ${release.rollbackTo} for ${names.join(", ")}, but a rollback leaves the stored variables alone; the next deploy applies them again; \`skep env set\` and \`skep env unset\` change them`,
-    ];
-  }
-  if (unread.length === 0 && !importsAffectValues(imports)) return [];
+  // What a deploy has stored may be changed by the next, whichever client makes it.
+  const unread = [...stored, ...importedValues(imports)].filter(
+    ([name]) => imports.marks[name] !== "deployed",
+  );
+  if (unread.length === 0 && !Object.values(imports.marks).includes("removed")) return [];
   const reason = `this deploy does not read the stored variables of stack ${stack}`;
   // The console sends no file names. Its editor starts from the running values, so any change is intentional.
   const lost = request.origin?.files.length ? lostNames(view, release, unread) : [];
@@ -48,24 +40,14 @@ function lostNames(
 ): string[] {
   const secretTexts = (id: string) => [String(view.get("secret", id)?.spec?.data)];
   const changes = [
-    ...steps.flatMap(({ before, spec }) =>
+    ...steps.flatMap(({ before, spec }): ChangedTexts[] =>
       before && spec ? [[textsOf(before), textsOf(spec)]] : [],
     ),
-    ...files.flatMap(({ beforeId, id }) =>
+    ...files.flatMap(({ beforeId, id }): ChangedTexts[] =>
       beforeId ? [[secretTexts(beforeId), secretTexts(id)]] : [],
     ),
   ];
-  const secretValues = new Set(hiddenOf(view, stack).values);
-  const lost = values.filter(([name, value]) => {
-    const mask = maskOf(secretValues.has(value) ? [value] : []);
-    // Any value is recognized as an environment entry, and a secret one also wherever the mask would redact it.
-    const containsValue = (text: string) =>
-      text.endsWith(`${name}=${value}`) || mask(text) !== text;
-    return changes.some(
-      ([before, after]) => before?.some(containsValue) && !after?.some(containsValue),
-    );
-  });
-  return [...new Set(lost.map(([name]) => name))];
+  return lostValues(changes, values, hiddenOf(view, stack).values);
 }
 
 function textsOf({ task }: ServiceSpec): string[] {

@@ -52,6 +52,16 @@ const createRelease = (api: ControlApi) =>
     services: [{ spec: aNamedService("shop_db").spec }],
   });
 
+const createJob = (api: ControlApi) =>
+  api.createService({
+    spec: aServiceSpec({
+      annotations: { name: "job" },
+      replicatedJob: { maxConcurrent: 1, totalCompletions: 1 },
+    }),
+  });
+const startDetachedRun = (api: ControlApi) =>
+  api.startDetachedRun({ oneOff: { serviceId: "api", specVersion: 1 } });
+
 type Call = (api: ControlApi) => Promise<unknown>;
 /** The last call of a row is tested, and those before it prepare the store. */
 const rows: { readonly [Method in keyof ControlApi]?: readonly Call[] } = {
@@ -74,6 +84,15 @@ const rows: { readonly [Method in keyof ControlApi]?: readonly Call[] } = {
   rebalanceService: [(api) => api.rebalanceService({ ref: "web" })],
   setServiceStopped: [(api) => api.setServiceStopped({ ref: "api", stopped: true })],
   setUpdatePaused: [(api) => api.setUpdatePaused({ ref: "api", paused: true })],
+  triggerRun: [createJob, (api) => api.triggerRun({ ref: "job" })],
+  startDetachedRun: [startDetachedRun],
+  cancelRun: [
+    createJob,
+    async (api) => {
+      const { service } = await api.getService({ ref: "job" });
+      await api.cancelRun({ ref: "job", runId: service?.runs?.runs[0]?.id ?? "" });
+    },
+  ],
   createNetwork: [(api) => api.createNetwork({ spec: { annotations: { name: "new" } } })],
   updateNetwork: [
     (api) =>

@@ -127,7 +127,7 @@ table(
     const view = stateWith({ node: ["b", "c", "a"].map((hostname, n) => aHost(n, { hostname })) });
     return dryRun(
       view,
-      { services: [aServiceSpec(spec)], removedServiceIds: [], secrets: [] },
+      { services: [aServiceSpec(spec)], removedServiceIds: [], secrets: [], configs: [] },
       { nowMs: 0, newId: () => `id${ids++}` },
     ).services[0];
   },
@@ -196,6 +196,7 @@ table(
         services: [aServiceSpec({ task: attached("backend") })],
         removedServiceIds: [],
         secrets: [],
+        configs: [],
       },
       { nowMs: 0, newId: () => "new" },
     ).services[0]?.tasks,

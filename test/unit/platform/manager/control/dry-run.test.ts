@@ -36,6 +36,7 @@ describe("a dry run of services", () => {
         memory.store.begin(),
         {
           services: services.map((spec) => aServiceSpec(spec)),
+          configs: [],
           removedServiceIds: more.removed ?? [],
           secrets: (more.secrets ?? []).map(({ name, data }) => ({
             annotations: { name, labels: {} },

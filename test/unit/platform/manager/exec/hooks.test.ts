@@ -27,6 +27,7 @@ async function run(outputs: Partial<ExecOutput>[] | undefined, service = "dns") 
   const oneOffs = new OneOffs(
     { store, clock, random: seededRandom(1) },
     {
+      interrupt: () => false,
       async run(command, caller, signal) {
         commands.push(command);
         for (const output of outputs ?? []) await caller.write({ ...silent, ...output });

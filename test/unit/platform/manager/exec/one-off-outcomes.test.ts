@@ -116,7 +116,7 @@ describe("a one-off command fails at once", () => {
       seed("service", aService());
       const runner = new OneOffs(
         { store, clock, random: seededRandom(1) },
-        { run: async () => {} },
+        { run: async () => {}, interrupt: () => false },
       );
       let failure = "";
       runner

@@ -52,7 +52,7 @@ function namesOf(deploys: readonly Deploy[]): string {
       services: [{ spec: null }],
     }),
     origin: releaseOf(now).origin,
-    checkoutFacts: { lineage, goneFiles, ineffectiveFiles },
+    checkoutFacts: { privateContents: [], lineage, goneFiles, ineffectiveFiles },
   };
   const releases = earlier.map(releaseOf);
   return [...commitFindings(request, releases), ...droppedFileFindings(request, releases)]

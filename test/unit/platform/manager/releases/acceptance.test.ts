@@ -180,9 +180,9 @@ table(
         release: { files: [{ outcome: "changed", beforeId: "v1" }] },
       }),
     ],
-    "restores a secret that was changed by hand": [
+    "restores a secret that was changed by hand, on request": [
       [
-        { isRollback: true, rollbackTo: 1 },
+        { isRollback: true, rollbackTo: 1, rollbackOptions: { values: "restore" } },
         {
           ...withKey,
           secret: [

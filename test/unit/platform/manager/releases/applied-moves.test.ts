@@ -112,14 +112,18 @@ table(
   ([earlier, present]: [number, number]) => {
     const job = aJob("job:2", present);
     const step = aStep(job, { action: "STEP_UPDATE", before: aJob("job:1", earlier).spec });
-    return apply("undo", { ...undoing, steps: [step] }, { service: [job] }).services[0]?.spec;
+    const [undone] = apply("undo", { ...undoing, steps: [step] }, { service: [job] }).services;
+    return [undone?.spec, undone?.lastRun?.spec?.replicatedJob?.totalCompletions];
   },
   {
-    "gets its former image, but no further replica, which would run": [
+    "gets its former spec, but no further replica in its run": [
       [2, 1],
-      aJob("job:1", 1).spec,
+      [aJob("job:1", 2).spec, 1],
     ],
-    "keeps the replicas that it has gained": [[1, 2], aJob("job:1", 2).spec],
+    "keeps the replicas that its run has gained": [
+      [1, 2],
+      [aJob("job:1", 1).spec, 2],
+    ],
   },
 );
 

@@ -73,7 +73,7 @@ const cases = [
   {
     name: "a rollback",
     earlier: shop(2),
-    request: { isRollback: true },
+    request: { isRollback: true, rollbackOptions: { values: "restore" } },
     fails: false,
     services: first,
     key: "key 1",

@@ -114,22 +114,22 @@ table(
     )[0];
   },
   {
-    "keeps its replicas, of which a further one would run": [
+    "does not run a further replica": [
       [
         { task, replicatedJob: once },
         { ...retried, replicatedJob: { totalCompletions: 2 } },
       ],
       having({
         action: "STEP_RECORD",
-        spec: { replicatedJob: once, task: { restart: { maxAttempts: 3 } } },
+        spec: { replicatedJob: { totalCompletions: 2 }, task: { restart: { maxAttempts: 3 } } },
       }),
     ],
-    "keeps its nodes if it is global": [
+    "does not run on other nodes if it is global": [
       [
         { task: on("h1"), globalJob: {} },
         { task: on("h2"), globalJob: {} },
       ],
-      having({ action: "STEP_KEEP" }),
+      having({ action: "STEP_RECORD" }),
     ],
   },
 );

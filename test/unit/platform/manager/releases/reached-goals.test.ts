@@ -3,8 +3,8 @@ import type { RouteCheckInput } from "../../../../../src/gen/skep/RouteCheck.ts"
 import type { Service } from "../../../../../src/gen/skep/Service.ts";
 import type { Task, TaskInput } from "../../../../../src/gen/skep/Task.ts";
 import type { TaskState } from "../../../../../src/gen/skep/TaskState.ts";
+import { completionCondition } from "../../../../../src/model/releases.ts";
 import {
-  completionCondition,
   evaluateGoal,
   type Wait,
 } from "../../../../../src/platform/manager/releases/evaluate-step.ts";

@@ -4,15 +4,13 @@ import type { ReleaseStepInput } from "../../../../../src/gen/skep/ReleaseStep.t
 import type { ServiceInput } from "../../../../../src/gen/skep/Service.ts";
 import type { ServiceSpecInput } from "../../../../../src/gen/skep/ServiceSpec.ts";
 import type { Task } from "../../../../../src/gen/skep/Task.ts";
+import { completionCondition } from "../../../../../src/model/releases.ts";
 import {
   damageWarnings,
   withDamage,
   withDamageLeft,
 } from "../../../../../src/platform/manager/releases/damage.ts";
-import {
-  completionCondition,
-  evaluateGoal,
-} from "../../../../../src/platform/manager/releases/evaluate-step.ts";
+import { evaluateGoal } from "../../../../../src/platform/manager/releases/evaluate-step.ts";
 import {
   excusedSlots,
   releaseTermsOf,

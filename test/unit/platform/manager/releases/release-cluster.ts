@@ -22,6 +22,7 @@ import { toTimestamp } from "../../../../../src/model/time.ts";
 import { createControl } from "../../../../../src/platform/manager/control/all-methods.ts";
 import { removals } from "../../../../../src/platform/manager/control/expiries.ts";
 import { releaseWrites } from "../../../../../src/platform/manager/control/release-writes.ts";
+import { runReconciler } from "../../../../../src/platform/manager/exec/runs/run-reconciler.ts";
 import { releaseReconciler } from "../../../../../src/platform/manager/releases/release-reconciler.ts";
 import { stackRemovalReconciler } from "../../../../../src/platform/manager/stacks/expiry/removal-reconciler.ts";
 import { versionCollector } from "../../../../../src/platform/manager/stacks/file-versions/collector.ts";
@@ -47,7 +48,8 @@ export function step(
   more: ServiceSpecInput = {},
   after: Record<string, string> = {},
 ): ReleaseStepInput {
-  const mode = more.replicatedJob || more.global ? {} : { replicated: { replicas: 1 } };
+  const mode =
+    more.replicatedJob || more.global || more.globalJob ? {} : { replicated: { replicas: 1 } };
   const task = { ...more.task, container: { image, ...more.task?.container } };
   const dependsOn = Object.entries(after).map(([service, condition]) => ({
     service: `shop_${service}`,
@@ -181,6 +183,7 @@ export class ReleaseCluster {
       releaseReconciler(releaseWrites(), this.#answers()),
       versionCollector,
       stackRemovalReconciler(removals),
+      runReconciler,
     ].map((reconciler) => new ReconcileLoop(reconciler, deps));
     for (const loop of loops) loop.start();
     return loops;

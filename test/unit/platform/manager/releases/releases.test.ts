@@ -189,7 +189,7 @@ describe("releases", () => {
     await cluster.deploy(project("1", "web", "cron"));
     await cluster.deploy({ ...project("2", "web"), untouchedServices: ["shop_cron"] });
     await cluster.deploy(project("3", "web", "cron"));
-    await cluster.deploy({ isRollback: true });
+    await cluster.deploy({ isRollback: true, rollbackOptions: { values: "restore" } });
     assert.deepEqual(keys(), ["2", "1"]);
     await cluster.deploy(project("2", "web", "cron"));
     assert.deepEqual(keys(), ["2", "2"]);

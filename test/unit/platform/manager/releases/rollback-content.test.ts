@@ -1,9 +1,9 @@
 import type { CreateReleaseRequestInput } from "../../../../../src/gen/skep/CreateReleaseRequest.ts";
 import type { HandChangeInput } from "../../../../../src/gen/skep/HandChange.ts";
 import type { Release, ReleaseInput } from "../../../../../src/gen/skep/Release.ts";
+import { withClientOverrides } from "../../../../../src/platform/manager/releases/client-overrides.ts";
 import { type Content, contentOf } from "../../../../../src/platform/manager/releases/content.ts";
 import { carriedChanges } from "../../../../../src/platform/manager/releases/manual-changes.ts";
-import { withClientOverrides } from "../../../../../src/platform/manager/releases/rollback-values.ts";
 import { aNamedService } from "../../../../support/fakes/states.ts";
 import { having, partOf, refused, table } from "../../../../support/tables.ts";
 import { aRelease, aRequest, aStep, deployed, ofStack } from "./shop-releases.ts";

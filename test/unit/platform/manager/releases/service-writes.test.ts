@@ -4,13 +4,13 @@ import type { ReleaseStepInput } from "../../../../../src/gen/skep/ReleaseStep.t
 import type { Service } from "../../../../../src/gen/skep/Service.ts";
 import type { TaskState } from "../../../../../src/gen/skep/TaskState.ts";
 import { requestedPathsOf } from "../../../../../src/model/handover/storages.ts";
+import { completionCondition } from "../../../../../src/model/releases.ts";
 import { releaseWrites } from "../../../../../src/platform/manager/control/release-writes.ts";
 import {
   deployTargetSpecs,
   undoTargetSpecs,
 } from "../../../../../src/platform/manager/data/handover/target-specs.ts";
 import { applyMove } from "../../../../../src/platform/manager/releases/apply-move.ts";
-import { completionCondition } from "../../../../../src/platform/manager/releases/evaluate-step.ts";
 import { stoppedEarly } from "../../../../../src/platform/manager/releases/handovers.ts";
 import { storedValues } from "../../../../../src/platform/manager/stacks/variables/stored.ts";
 import { aNode, aService, aTask, aTaskSpec } from "../../../../support/fakes/builders.ts";
@@ -128,9 +128,9 @@ table(
       [[update({ hadCompleted: true })], taskIn("FAILED")],
       recorded,
     ],
-    "is rolled back if that script still runs": [
+    "stops that script if it still runs": [
       [[update({ hadCompleted: true })], taskIn("RUNNING")],
-      returned,
+      having({ calls: [], image: "web:1", steps: [{ stoppedRun: true }] }),
     ],
   },
 );

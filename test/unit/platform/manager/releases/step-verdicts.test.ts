@@ -5,8 +5,8 @@ import type { ReleaseStepInput } from "../../../../../src/gen/skep/ReleaseStep.t
 import type { Service, ServiceInput } from "../../../../../src/gen/skep/Service.ts";
 import type { Task, TaskInput } from "../../../../../src/gen/skep/Task.ts";
 import type { TaskState } from "../../../../../src/gen/skep/TaskState.ts";
+import { completionCondition } from "../../../../../src/model/releases.ts";
 import {
-  completionCondition,
   evaluateGoal,
   type Wait,
 } from "../../../../../src/platform/manager/releases/evaluate-step.ts";

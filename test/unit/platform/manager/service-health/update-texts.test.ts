@@ -50,7 +50,7 @@ table(
     "quotes bad answers": [[rolledBack, badAnswers], /rolled back: task t1 answered 500$/],
     "blames no crash for bad answers": [
       [{ updateFault: { kind: "paused", taskId: "t1" } }, badAnswers, record("t2", 1)],
-      "service web: paused",
+      "service web: paused; to complete it, run `skep service resume web --if-revision 1`",
     ],
     "quotes the record of a forgotten task": [
       [rolledBack, {}, record("t0", 9), record("t1", 5), record("t2", 1)],

@@ -1,3 +1,4 @@
+import { noImports } from "../../../../../src/api/wire/variables.ts";
 import { noContext } from "../../../../../src/project/semantics/draft.ts";
 import { readCheckout } from "../../../../../src/project/variables/read-checkout.ts";
 import { secretVersions } from "../../../../../src/project/variables/recorded/build-records.ts";
@@ -20,7 +21,10 @@ interface Sources {
   readonly envFile?: readonly [path: string, text: string];
 }
 
-function read({ shell = {}, stored = {}, envFile: [path, text] = [".env", ""] }: Sources) {
+function read(
+  { shell = {}, stored = {}, envFile: [path, text] = [".env", ""] }: Sources,
+  Imports = noImports,
+) {
   const checkout = {
     sources: [{ file: "compose.yaml", text: compose }],
     folder: "/p",
@@ -33,11 +37,7 @@ function read({ shell = {}, stored = {}, envFile: [path, text] = [".env", ""] }:
     readBytes: () => undefined,
     readText: () => undefined,
   };
-  return readCheckout(
-    checkout,
-    { Stored: stored, Release: 0, Hidden: [], Imports: { Files: [], Marks: {} } },
-    () => context,
-  );
+  return readCheckout(checkout, { Stored: stored, Release: 0, Hidden: [], Imports }, () => context);
 }
 
 function groupsOf(deployed: Sources): InputGroups {
@@ -69,8 +69,10 @@ table(
 
 table(
   "pending variables",
-  ([deployed, Stored]: [Sources, Record<string, string>]) =>
-    Object.fromEntries(pendingVariables(groupsOf(deployed), { Stored }, context)),
+  ([deployed, Stored]: [Sources, Record<string, string>]) => {
+    const groups = groupsOf(deployed);
+    return Object.fromEntries(pendingVariables(groups, { ...groups[0].inputs, Stored }, context));
+  },
   {
     "are none after a deploy": [[{ stored: { DB: "a" } }, { DB: "a" }], {}],
     "are each for their own services": [
@@ -89,7 +91,8 @@ table(
 table(
   "a build secret gets a version",
   ([last, now]: [Sources, Sources]) =>
-    "KEY" in secretVersions({ reading: read(now), groups: groupsOf(last) }),
+    "KEY" in
+    secretVersions({ reading: read(now, read(last).inputs.Imports), groups: groupsOf(last) }),
   {
     "when its stored value changes": [[{}, { stored: { KEY: "new" } }], true],
     "when a stored part of it changes": [

@@ -1,4 +1,8 @@
-import type { InputsJson, ValuesJson } from "../../../../../src/api/wire/variables.ts";
+import type {
+  InputsJson,
+  StackValuesJson,
+  ValuesJson,
+} from "../../../../../src/api/wire/variables.ts";
 import { noContext } from "../../../../../src/project/semantics/draft.ts";
 import { readCheckout } from "../../../../../src/project/variables/read-checkout.ts";
 import { importedFile } from "../../../../../src/project/variables/stored-files.ts";
@@ -29,8 +33,8 @@ export interface Deploy {
   readonly imported?: ValuesJson;
 }
 
-/** Reads the project as this deploy does, after a release with the inputs `last`. */
-export function readDeploy(deploy: Deploy, last?: InputsJson) {
+/** Reads the project as this deploy does, after a release with the inputs `last`. `store` replaces its own. */
+export function readDeploy(deploy: Deploy, last?: InputsJson, store?: StackValuesJson) {
   const {
     by = "ann",
     shell = {},
@@ -61,7 +65,7 @@ export function readDeploy(deploy: Deploy, last?: InputsJson) {
     Hidden: [],
     ...(last && { Inputs: last }),
   };
-  return readCheckout(checkout, cluster, () => context);
+  return readCheckout(checkout, store ?? cluster, () => context);
 }
 
 /** The inputs of the release after these deploys. */

@@ -98,7 +98,7 @@ table(
     ],
     "names the rollback of a single service": [
       [db(["data"]), db([]), {}, false],
-      left(/`skep service rollback shop_db`/),
+      left(/`skep service rollback shop_db --to 1`/),
     ],
     "names no rollback of a removed service": [
       [db(["data"]), db([]), removed, false],

@@ -267,6 +267,7 @@ describe("a volume follows its task", () => {
         removedServiceIds: [],
         stoppedServices: [],
         secrets: [],
+        configs: [],
       });
       const [{ tasks = [], volumeNotes = [] } = {}] = result.services;
       assert.deepEqual([tasks.map(({ nodeId }) => nodeId), volumeNotes], [[node], [note]]);

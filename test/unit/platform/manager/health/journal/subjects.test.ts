@@ -1,7 +1,6 @@
 import { stackLabel } from "../../../../../../src/api/syntax/stack-label.ts";
 import type { Node } from "../../../../../../src/gen/skep/Node.ts";
 import type { StackExpiryInput } from "../../../../../../src/gen/skep/StackExpiry.ts";
-import type { TaskStatusInput } from "../../../../../../src/gen/skep/TaskStatus.ts";
 import type { VolumeInput } from "../../../../../../src/gen/skep/Volume.ts";
 import type { TargetKind } from "../../../../../../src/model/journal/journal-api.ts";
 import { findTarget } from "../../../../../../src/platform/manager/health/journal/about.ts";
@@ -94,12 +93,6 @@ const ofExpiry = (given: StackExpiryInput, isEnding = false): StoreEvent => ({
   previous: completeObject("expiry", { isEnding }),
   object: completeObject("expiry", { isEnding: true, at: { seconds: 1 }, ...given }),
 });
-const ofTask = (status: TaskStatusInput, serviceId = "service1"): StoreEvent => ({
-  kind: "update",
-  table: "task",
-  previous: aTask(),
-  object: aTask({ status, serviceId, spec: { restart: { condition: "RESTART_NONE" } } }),
-});
 const [worker, manager] = [aHost(1), aHost(1, {}, { role: "MANAGER" })];
 const closing = aHost(1, { shuttingDown: true }, { managerStatus: { leader: true } });
 const transfer = { id: "t", copyId: "copy1" };
@@ -138,10 +131,5 @@ table(
     "lack one that has not begun": [ofExpiry({ isEnding: false }), []],
     "take no early removal for one": [ofExpiry({ at: { seconds: 9 } }), []],
     "take no removal without a date for one": [ofExpiry({ at: null }), []],
-    "have the run of a migration": [
-      ofTask({ state: "COMPLETE", runningAt: { seconds: 2 } }),
-      having([{ type: "run", tookMs: 3_000 }]),
-    ],
-    "lack that of a removed service": [ofTask({ state: "COMPLETE" }, "gone"), []],
   },
 );

@@ -198,7 +198,7 @@ describe("the problems of a service", () => {
         tasks: [up, task("REJECTED", 5, "no such image", { id: "x" })],
       },
       "running",
-      /^update: service web: paused due to task x: no such image$/,
+      /^update: service web: paused due to task x: no such image; to complete it, run `skep service resume web --if-revision 1`$/,
     ],
     "whose update finds no place": [
       { service: updating, tasks: [up, task("PENDING", 400, full)] },

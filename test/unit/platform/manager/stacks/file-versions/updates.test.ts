@@ -68,7 +68,10 @@ describe("secrets and configs that change under their name", () => {
     assert.match(await stack("deploy -d s"), /Service s_other is up to date/);
     assert.deepEqual([contents("s_web"), contents("outside")], ["two two second", "two"]);
     assert.equal(await stack("diff s"), "no changes");
-    assert.match(await skep("service rollback -d s_web"), /earlier version of secret s_pw/);
+    assert.match(
+      await skep("service rollback -d --restore-values s_web"),
+      /earlier version of secret s_pw/,
+    );
     assert.equal(contents("s_web"), "one one first");
     write("pw", "one");
     write("page", "first");
@@ -90,7 +93,7 @@ describe("secrets and configs that change under their name", () => {
 
   it("are listed once, and are removed with all versions", async () => {
     await skep(`secret update -d s_pw ${write("new", "two")}`);
-    await skep("service rollback -d outside");
+    await skep("service rollback -d --restore-values outside");
     assert.equal((await api.allowed<SecretJson[]>("root", "GET /secrets")).length, 1);
     await skep("service update -d --env-add A=1 outside");
     assert.equal(contents("outside"), "one");

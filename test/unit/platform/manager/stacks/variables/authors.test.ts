@@ -2,13 +2,15 @@ import { writeChange } from "../../../../../../src/platform/manager/stacks/varia
 import { stateWith } from "../../../../../support/fakes/states.ts";
 import { partOf, table } from "../../../../../support/tables.ts";
 
-const file = { path: ".env", text: "A=1" };
+const file = { path: ".env", values: { A: "1" } };
 
 table(
   "the author of an imported file",
   (given: Partial<typeof file>) => {
     const tx = stateWith({
-      variables: [{ id: "shop", imports: { files: [{ ...file, user: "ann" }] } }],
+      variables: [
+        { id: "shop", imports: { files: [{ ...file, user: "ann" }], marks: {}, replaced: [] } },
+      ],
     });
     writeChange(
       tx,
@@ -25,7 +27,7 @@ table(
   },
   {
     "stays if nothing changes": [{}, "ann"],
-    "changes with its text": [{ text: "A=2" }, "bob"],
+    "changes with its values": [{ values: { A: "2" } }, "bob"],
     "changes with its path": [{ path: "web.env" }, "bob"],
   },
 );

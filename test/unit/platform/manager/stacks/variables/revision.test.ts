@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
 import { revisionOf } from "../../../../../../src/platform/manager/stacks/variables/revision.ts";
 import { ControlDaemon } from "../../../../../support/cluster/control-daemon.ts";
-import { checkout, idle, VariableStack } from "../../../../cli/env/variable-stack.ts";
+import { checkout, fileIn, idle, VariableStack } from "../../../../cli/env/variable-stack.ts";
 
 describe("the revision of a stack", () => {
   let shop: VariableStack;
@@ -12,8 +13,10 @@ describe("the revision of a stack", () => {
 
   it("changes with an env file that a deploy stores without a release", async () => {
     const compose = `services: { web: { ${idle}, env_file: web.env, environment: [A=0] } }`;
+    const flags = checkout(compose);
     const deploy = async (value: number) => {
-      const output = await shop.skep(`deploy ${checkout(compose, { "web.env": `A=${value}` })}`);
+      writeFileSync(fileIn(flags, "web.env"), `A=${value}`);
+      const output = await shop.skep(`deploy ${flags}`);
       return { isNew: !output.includes("No changes"), revision: revisionOf(shop.view, "shop") };
     };
     const { revision } = await deploy(1);
