@@ -26,7 +26,7 @@ async function makeBundle() {
     bundle: true,
     minify: true,
     platform: "node",
-    target: "node20",
+    target: "node26",
     format: "cjs",
     define: { "import.meta.dirname": "__dirname" },
     // `import()` would start Node's loader for ES modules.

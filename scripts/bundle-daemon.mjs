@@ -30,7 +30,7 @@ const { metafile, outputFiles } = await build({
   write: false,
   bundle: true,
   platform: "node",
-  target: "node20",
+  target: "node26",
   format: "cjs",
   // The source stays in the daemon's memory. Names are kept, so that stack traces remain readable.
   minifyWhitespace: true,

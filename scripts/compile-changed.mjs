@@ -22,7 +22,7 @@ export async function compileChanged() {
     outbase: ".",
     format: "esm",
     platform: "node",
-    target: "node20",
+    target: "node26",
     sourcemap: true,
     sourcesContent: false,
     // Nothing is bundled, but esbuild lets a plugin rename imports only in this mode.

@@ -13,7 +13,7 @@ const chunkBytes = 32 * 1024;
 export function standInBuildKit(archive: Buffer): Http2Server {
   const server = createServer();
   const exported = once(server, "exported");
-  return server.on("stream", async (stream, headers) => {
+  return server.on("stream", async (stream: ServerHttp2Stream, headers) => {
     const method = headers[":path"] ?? "";
     stream.on("error", () => {});
     stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));

@@ -112,7 +112,7 @@ async function tablesInUse(folder: string): Promise<ReadonlySet<number> | undefi
 /** Reassembles the records of a log file, which are split into fragments at block boundaries. */
 function* recordsOf(log: Buffer): Generator<Buffer, void, void> {
   let parts: Buffer[] = [];
-  for (let offset = 0; offset + logHeaderBytes <= log.length; ) {
+  for (let offset = 0; offset + logHeaderBytes <= log.length;) {
     const blockRest = logBlockBytes - (offset % logBlockBytes);
     if (blockRest < logHeaderBytes) {
       offset += blockRest; // padding

@@ -73,7 +73,7 @@ export function checkQuery(packet: Buffer): QuerySections | undefined {
 
 // The question's name is the first in the packet, so it cannot contain a compression pointer.
 function endOfName(packet: Buffer): number | undefined {
-  for (let offset = headerBytes; offset < headerBytes + nameBytesMax; ) {
+  for (let offset = headerBytes; offset < headerBytes + nameBytesMax;) {
     const length = packet[offset];
     if (length === undefined || length > labelBytesMax) return undefined;
     offset += 1;

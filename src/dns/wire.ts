@@ -1,5 +1,5 @@
 import dns2 from "dns2";
-import { BitReader, BitWriter } from "./bit-buffers.ts";
+import { BitWriter } from "./bit-writer.ts";
 import {
   bareOptBytes,
   checkQuery,
@@ -49,11 +49,6 @@ const udpBytesMax = 4_096;
 
 // The type declarations of dns2 lack these fields and parameters.
 type Header = dns2.Packet.Header & { readonly ad: number; readonly cd: number };
-type OptRecord = dns2.Packet.Resource & { readonly version: number; readonly doFlag: boolean };
-const makeOpt: (
-  options: [],
-  fields: { doFlag: boolean; udpPayloadSize: number },
-) => dns2.Packet.Resource = Packet.Resource.EDNS;
 const encodePacket: (this: dns2.Packet, writer: BitWriter) => Buffer = Packet.prototype.toBuffer;
 
 /** The parts of a query that the resolver needs. */
@@ -70,7 +65,7 @@ export interface Query {
   readonly question: Buffer;
   /** The largest answer that the client accepts by UDP. */
   readonly udpBytes: number;
-  readonly edns: OptRecord | undefined;
+  readonly edns: dns2.Packet.Resource | undefined;
   /** The packet's bytes for the OPT record, with its options. */
   readonly opt: Buffer | undefined;
 }
@@ -91,7 +86,7 @@ export function readQuery(packet: Buffer): Query | undefined {
   const sections = checkQuery(packet);
   if (sections === undefined) return undefined;
   const { question, opt } = sections;
-  const reader = new BitReader(packet);
+  const reader = new Packet.Reader(packet);
   const { id, opcode, rd, ad, cd } = Packet.Header.parse(reader) as Header;
   const { name, type, class: queryClass } = Packet.Question.parse(reader);
   const edns = opt && decodeOpt(opt);
@@ -216,7 +211,9 @@ export function writeAnswer(query: Query, { code, records, ttlSeconds }: Answer)
       }),
   );
   if (edns !== undefined)
-    packet.additionals = [makeOpt([], { doFlag: edns.doFlag, udpPayloadSize: udpBytesMax })];
+    packet.additionals = [
+      Packet.Resource.EDNS([], { doFlag: edns.doFlag === true, udpPayloadSize: udpBytesMax }),
+    ];
   return encodePacket.call(packet, new BitWriter());
 }
 
@@ -243,7 +240,7 @@ export function writeError(query: Query, code: number): Buffer {
 /** The response to a malformed query, or undefined if the packet is not a query at all. */
 export function writeFormatError(packet: Buffer): Buffer | undefined {
   if (!isQuery(packet)) return undefined;
-  const { id, opcode, rd } = Packet.Header.parse(new BitReader(packet));
+  const { id, opcode, rd } = Packet.Header.parse(packet);
   return encodeHeader({ id, opcode, rd, qr: 1, ra: 1, rcode: responseCodes.formatError });
 }
 
@@ -259,11 +256,11 @@ export function writeForwardQuery({ flags, question, opt }: Query): Buffer {
   return Buffer.concat([header, question, opt]);
 }
 
-// Strips the options first, because dns2 misparses everything after an unknown option, such as a cookie.
-function decodeOpt(opt: Buffer): OptRecord {
+// Strips the options first. They are only passed on, and dns2 throws at a malformed one.
+function decodeOpt(opt: Buffer): dns2.Packet.Resource {
   // Padding with zeros sets the last field, the length of the options, to 0.
   const bare = Buffer.concat([opt.subarray(0, bareOptBytes - 2)], bareOptBytes);
-  return Packet.Resource.parse(new BitReader(bare)) as OptRecord;
+  return Packet.Resource.parse(bare);
 }
 
 function encodeHeader(fields: Partial<Header>): Buffer {

@@ -79,7 +79,7 @@ export async function* mergeIterables<T>(
   };
   try {
     for (const iterator of iterators) advance(iterator);
-    for (let open = iterators.length; open > 0; ) {
+    for (let open = iterators.length; open > 0;) {
       const first = arrived.shift();
       if (first === undefined) {
         await new Promise<void>((resolve) => {

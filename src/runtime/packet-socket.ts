@@ -89,7 +89,7 @@ async function sendAll(
   clock: Clock,
   isClosed: () => boolean,
 ): Promise<void> {
-  for (let from = 0; from < chunk.length && !isClosed(); ) {
+  for (let from = 0; from < chunk.length && !isClosed();) {
     const packet = chunk.subarray(from, from + packetBytes);
     if (Number(sysSend(fd, packet, packet.length, msgDontWaitNoSignal)) >= 0) {
       from += packet.length;

@@ -50,7 +50,7 @@ export function timeMapper(map: (ms: number, kind: TimeKind) => number) {
 /** For each message, the fields that lead to a time. Specs have none, so most of a task is not searched. */
 function fieldsWithTimes(types: Schema): Map<string, [string, Field][]> {
   const found = new Map<string, [string, Field][]>();
-  for (let isGrowing = true; isGrowing; ) {
+  for (let isGrowing = true; isGrowing;) {
     isGrowing = false;
     for (const [type, { fields = {} }] of Object.entries(types)) {
       const withTimes = Object.entries(fields).filter(

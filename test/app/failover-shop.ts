@@ -119,7 +119,7 @@ export class FailoverShop {
   async assertAllRows(): Promise<number> {
     const wanted = this.orders.acknowledged;
     const rows: { id: number; item: string }[] = [];
-    for (let before = -1; before < 0 || rows.length - before === 1000; ) {
+    for (let before = -1; before < 0 || rows.length - before === 1000;) {
       before = rows.length;
       const read = () => this.#ask(`/orders?after=${rows.at(-1)?.id ?? 0}`).catch(() => "");
       rows.push(...JSON.parse(await until("the orders", waitMs, read, 250)));

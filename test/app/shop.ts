@@ -149,7 +149,7 @@ export class Shop {
 
   async #storedRows(at: TestDaemon): Promise<number[]> {
     const rows: number[] = [];
-    for (let after = 0; ; ) {
+    for (let after = 0; ;) {
       const url = `http://${addressOf(at)}/orders?after=${after}`;
       // A replica may still hold a connection to a database that has gone.
       const text = await until(url, 60_000, () => httpGet(this.outside, url).catch(() => ""), 200);

@@ -5,7 +5,7 @@ import { cachedFolder } from "../support/programs/cache-folder.ts";
 /** The kernel has pages of 16 KiB, as on a Raspberry Pi 5, which programs that assume 4 KiB do not survive. */
 const packages = `base-files base-passwd bash dash coreutils diffutils findutils grep sed tar dpkg libc-bin
 perl-base init-system-helpers hostname systemd systemd-sysv udev kmod apparmor busybox-static qemu-guest-agent
-linux-image-arm64-16k libstdc++6 util-linux mount procps iproute2 nftables conntrack runc conmon haproxy rsync`;
+linux-image-arm64-16k libatomic1 libstdc++6 util-linux mount procps iproute2 nftables conntrack runc conmon haproxy rsync`;
 
 // This machine cannot run the packages' own scripts, so they are only unpacked, and the initrd is made here.
 const script = `set -euo pipefail

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { RE2JS } from "re2js";
 import { systemClock } from "../../src/base/clock.ts";
 import { withoutColours } from "../../src/base/colour-codes.ts";
@@ -61,7 +61,7 @@ describe("a search that skips parts of a log", () => {
       const matches = (line: string) =>
         compiled.test(withoutColours(line.replace(/^\d+ \w+ |\r?\n$/g, "")));
       const lines = fc.array(lineArbitrary, { minLength: 4, maxLength: 12 });
-      const property = fc.asyncProperty(lines, fc.nat(4), async (given, tail) => {
+      const property = fc.property(lines, fc.nat(4), async (given, tail) => {
         const path = writeLog(mkdtempSync(join(folder, "log-")), given);
         const all = (await read(path, {})).filter((line) => !line.startsWith("0 "));
         const want = all.filter(matches);
@@ -76,7 +76,7 @@ describe("a search that skips parts of a log", () => {
 });
 
 describe("a pattern of literals", () => {
-  it("always compiles, and its prefilters hit each line that it matches", () => {
+  it("always compiles, and its prefilters hit each line that it matches", async () => {
     const unit = fc.constantFrom("a", "K", "ß", "𐐀", " ", "-", "|", "\\|", "\\\\", "\\(", "|(?i)");
     const pattern = fc.string({ unit, minLength: 1, maxLength: 5 });
     const line = fc.string({ unit: fc.constantFrom(..."aAkK\u212aßẞ𐐀𐐨 -|\\(") });
@@ -86,7 +86,7 @@ describe("a pattern of literals", () => {
       const bytes = Buffer.from(text).toString("latin1");
       if (matches(text)) assert.ok(prefilters?.some((one) => bytes.search(one) >= 0) ?? true);
     });
-    fc.assert(property, { numRuns: 2_000 });
+    await fc.assert(property, { numRuns: 2_000 });
   });
 });
 

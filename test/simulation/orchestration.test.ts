@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { NodeAvailability } from "../../src/gen/skep/NodeAvailability.ts";
 import type { ServiceSpecInput } from "../../src/gen/skep/ServiceSpec.ts";
 import type { Task } from "../../src/gen/skep/Task.ts";
@@ -111,8 +111,8 @@ function perPlace(cluster: ToyCluster, keyOf: (task: Task) => string | number): 
 describe("orchestration with random faults", function () {
   this.timeout(0);
 
-  it("always reaches the state that the spec of a replicated service describes", () => {
-    fc.assert(
+  it("always reaches the state that the spec of a replicated service describes", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 25 }), settings, (steps, config) => {
         const mode = (image: string, replicas: number) =>
           specWith(image, { replicated: { replicas }, update: config, rollback: config });
@@ -137,8 +137,8 @@ describe("orchestration with random faults", function () {
     );
   });
 
-  it("always reaches the state that the spec of a global service describes", () => {
-    fc.assert(
+  it("always reaches the state that the spec of a global service describes", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 25 }), settings, (steps, config) => {
         const mode = (image: string) =>
           specWith(image, { global: {}, update: config, rollback: config });

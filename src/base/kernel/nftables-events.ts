@@ -84,7 +84,7 @@ export function parseNftablesEvents(bytes: Buffer): { table: string; isDeleted: 
   // Offsets in a message of its first attribute, and of that attribute's value.
   const attributeAt = messageHeaderLength + familyHeaderLength;
   const valueAt = attributeAt + attributeHeaderLength;
-  for (let offset = 0; offset + valueAt <= bytes.length; ) {
+  for (let offset = 0; offset + valueAt <= bytes.length;) {
     const length = bytes.readUInt32LE(offset);
     if (length < messageHeaderLength || offset + length > bytes.length) break;
     const type = bytes.readUInt16LE(offset + 4);

@@ -147,7 +147,7 @@ function createStdinFd(input: string | Uint8Array): number {
   const fd: number = memfdCreate("stdin", memfdCloseOnExec);
   if (fd < 0) throw new ClusterError("INTERNAL", "cannot create a file in memory");
   const bytes = typeof input === "string" ? Buffer.from(input) : input;
-  for (let offset = 0; offset < bytes.length; ) {
+  for (let offset = 0; offset < bytes.length;) {
     offset += writeSync(fd, bytes, offset, bytes.length - offset, offset);
   }
   return fd;

@@ -233,7 +233,7 @@ export class Runner {
   // Needed because restic retries for up to 15 minutes, and waits forever on a silent connection.
   async #probeUntilUnresponsive(access: ResticAccess, signal: AbortSignal): Promise<never> {
     let probedAtMs = this.#clock.monotonic();
-    for (let failedProbes = 0; ; ) {
+    for (let failedProbes = 0; ;) {
       // The time that a failed probe took counts towards the delay before the next probe.
       const waitedMs = failedProbes > 0 ? this.#clock.monotonic() - probedAtMs : 0;
       await sleep(this.#clock, Math.max(0, this.#options.responseTimeoutMs - waitedMs), signal);

@@ -22,7 +22,7 @@ export function applyPattern(
   if (operator.startsWith("/")) {
     let result = "";
     // An empty text gets one attempt too, because "*" matches it.
-    for (let offset = 0; offset < text.length || offset === 0; ) {
+    for (let offset = 0; offset < text.length || offset === 0;) {
       const end = matchEnds(tokens, text, offset, budget).at(-1);
       if (end === undefined) {
         result += text[offset++] ?? "";

@@ -160,7 +160,7 @@ class Copier implements Visitor {
       if (source !== undefined) {
         readPieces(source, stats.size, (piece) => {
           this.#checkCancelled();
-          for (let done = 0; done < piece.length; ) done += writeSync(fd, piece, done);
+          for (let done = 0; done < piece.length;) done += writeSync(fd, piece, done);
         });
       }
       const { uid, gid } = this.#ownerOf(stats);

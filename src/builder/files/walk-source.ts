@@ -97,7 +97,7 @@ export function openEntry(hostPath: HostPath): number {
 
 /** Reads `size` bytes of a file in chunks. The buffer is reused, so each chunk is valid only during the callback. */
 export function readPieces(fd: number, size: number, use: (piece: Buffer) => void): void {
-  for (let position = 0; position < size; ) {
+  for (let position = 0; position < size;) {
     const length = readSync(fd, chunk, 0, Math.min(chunk.length, size - position), position);
     if (length === 0) return;
     use(chunk.subarray(0, length));

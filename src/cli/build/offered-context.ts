@@ -72,7 +72,7 @@ export class OfferedContext {
         constants.O_NOFOLLOW | constants.O_NONBLOCK,
       );
       try {
-        for (let remaining = size; remaining > 0; ) {
+        for (let remaining = size; remaining > 0;) {
           const count = readSync(
             file,
             chunk,

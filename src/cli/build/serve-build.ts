@@ -82,7 +82,7 @@ export function serveBuild(
       call.pipe(output, { end: false });
     } else call.destroy();
   };
-  const server = createServer().on("stream", (call, headers) => {
+  const server = createServer().on("stream", (call: ServerHttp2Stream, headers) => {
     call.on("error", () => {});
     handleRequest(call, new URL(headers[":path"] ?? "", "http://client")).catch(() =>
       call.destroy(),

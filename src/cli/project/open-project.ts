@@ -147,7 +147,7 @@ function readEnvFile(path: string): string | undefined {
   const bytes = Buffer.alloc(textBytesMax + 1);
   const descriptor = openSync(path, "r");
   try {
-    for (let size = 0; ; ) {
+    for (let size = 0; ;) {
       const count = readSync(descriptor, bytes.subarray(size));
       if (count === 0) return decodeText(bytes.subarray(0, size), path);
       size += count;

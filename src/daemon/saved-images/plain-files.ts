@@ -1,4 +1,4 @@
-import type { Cipher } from "node:crypto";
+import type { Cipheriv } from "node:crypto";
 import { cipherOf, saltBytes } from "../../api/syntax/project-files/cipher.ts";
 
 // Each version of a project's files is encrypted with a different key, which would defeat restic's deduplication. They
@@ -23,7 +23,7 @@ export async function* convertFiles(
   chunks: AsyncIterable<Buffer>,
 ): AsyncGenerator<Buffer> {
   let head = Buffer.alloc(0);
-  let cipher: Cipher | undefined;
+  let cipher: Cipheriv | undefined;
   // The input is the head, the padding (decrypted form only), the file's content, and the tar trailer.
   let paddingLeft = to === "layer" ? gapBytes : 0;
   let contentLeft = 0;

@@ -43,7 +43,7 @@ export class PartialBlob {
     for await (const chunk of chunks) {
       if (this.#size + chunk.length > size)
         await this.#discardAndThrow(`it has more than ${size} bytes`);
-      for (let written = 0; written < chunk.length; ) {
+      for (let written = 0; written < chunk.length;) {
         const position = this.#size + written;
         const result = await handle.write(chunk, written, chunk.length - written, position);
         written += result.bytesWritten;
@@ -76,7 +76,7 @@ export class PartialBlob {
   /** Streams the blob as it downloads, finishing only once it is verified. Throws if verification fails. */
   async *read(start: number, signal: AbortSignal): AsyncGenerator<Buffer, void, void> {
     const restarts = this.#restarts;
-    for (let offset = start; ; ) {
+    for (let offset = start; ;) {
       signal.throwIfAborted();
       if (this.#restarts !== restarts) {
         throw new ClusterError("UNAVAILABLE", `layer ${this.#digest} arrived damaged`);

@@ -41,7 +41,7 @@ export async function createFile(
         position += piece;
         continue;
       }
-      for (let offset = 0; offset < piece.length; ) {
+      for (let offset = 0; offset < piece.length;) {
         offset += writeSync(fd, piece, offset, piece.length - offset, position + offset);
       }
       position += piece.length;

@@ -60,7 +60,7 @@ export class LayerThread {
     const slotStart = (): number => (sentSlots % slots) * slotBytes;
     try {
       for await (const chunk of source) {
-        for (let rest = chunk; rest.length > 0 && !hasEnded; ) {
+        for (let rest = chunk; rest.length > 0 && !hasEnded;) {
           const count = Math.min(rest.length, slotBytes - filledBytes);
           const offset = slotStart() + filledBytes;
           memory.fill(rest, offset, offset + count);

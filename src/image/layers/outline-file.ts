@@ -77,7 +77,7 @@ export class OutlineWriter {
     this.#batch = [Buffer.alloc(sizeBytes)];
     try {
       const buffer = Buffer.allocUnsafe(batchBytes);
-      for (let cursor = { position: sizeBytes, skip: 0 }; ; ) {
+      for (let cursor = { position: sizeBytes, skip: 0 }; ;) {
         const { length, next } = fill(previousFd, root, cursor, buffer);
         if (length === 0) return;
         this.#record(buffer.subarray(0, length), 0);

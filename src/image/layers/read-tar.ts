@@ -95,7 +95,7 @@ class Input {
 
   async copy(length: number): Promise<Buffer> {
     const bytes = Buffer.allocUnsafe(length);
-    for (let at = 0; at < length; ) at += (await this.take(length - at)).copy(bytes, at);
+    for (let at = 0; at < length;) at += (await this.take(length - at)).copy(bytes, at);
     return bytes;
   }
 

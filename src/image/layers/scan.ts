@@ -140,7 +140,7 @@ class Scanner {
 
   *#addContent(fd: number, name: string, size: number): Generator<void, void, void> {
     this.#outline.addFileReference(Buffer.from(name, "latin1"), size);
-    for (let rest = size; rest > 0; ) {
+    for (let rest = size; rest > 0;) {
       if (this.#isHalfFull) yield this.#flush();
       const readBytes = Math.min(rest, bufferBytes - this.#bufferedBytes);
       const count = readSync(fd, this.#buffer, this.#bufferedBytes, readBytes, null);
@@ -165,7 +165,7 @@ class Scanner {
 
   #add(bytes: Buffer): void {
     this.#outline.add(bytes);
-    for (let offset = 0; offset < bytes.length; ) {
+    for (let offset = 0; offset < bytes.length;) {
       if (this.#bufferedBytes === bufferBytes) this.#flush();
       const count = bytes.copy(this.#buffer, this.#bufferedBytes, offset);
       this.#bufferedBytes += count;

@@ -27,7 +27,7 @@ async function* withHoles(content: Content, size: number, name: string): FileCon
   const chunks = content[Symbol.asyncIterator]();
   let unread: Uint8Array = new Uint8Array();
   async function* read(bytes: number): Content {
-    for (let left = bytes; left > 0; ) {
+    for (let left = bytes; left > 0;) {
       if (unread.length === 0) {
         const next = await chunks.next();
         if (next.done) throw damaged(name);

@@ -109,7 +109,7 @@ export function withRecords(header: TarHeader, pax: ReadonlyMap<string, Buffer>)
 /** Decodes PAX records up to the first malformed one. Each is "LENGTH KEY=VALUE\n", and the length counts all of it. */
 export function decodeRecords(bytes: Buffer): Map<string, Buffer> {
   const records = new Map<string, Buffer>();
-  for (let rest = bytes; ; ) {
+  for (let rest = bytes; ;) {
     const [prefix, digits] = /^(\d+) /.exec(rest.toString("latin1", 0, 10)) ?? [];
     const length = Number(digits);
     if (prefix === undefined || length <= prefix.length) return records;

@@ -61,7 +61,7 @@ export class FeedBatcher {
     const clock = this.#clock;
     const waiting = this.#waiting;
     const startMs = clock.monotonic();
-    for (let remainingMs = minWaitMs.min; remainingMs >= 1; ) {
+    for (let remainingMs = minWaitMs.min; remainingMs >= 1;) {
       await sleep(clock, remainingMs);
       const nowMs = clock.monotonic();
       const quietMs = this.#store.isWriting ? 0 : nowMs - this.#entryAtMs;

@@ -30,7 +30,7 @@ function longestGapInDays(labels: Labels, nowMs: number): number {
     Math.floor((nextBackupMs(labels, (day + 1) * dayMs - 1) ?? Number.NaN) / dayMs);
   let longest = 1;
   const firstDay = nextDay(Math.floor(nowMs / dayMs));
-  for (let day = firstDay; day < firstDay + daysMax; ) {
+  for (let day = firstDay; day < firstDay + daysMax;) {
     const next = nextDay(day);
     if (next - day > longest) longest = next - day;
     day = next;

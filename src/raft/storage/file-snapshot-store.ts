@@ -178,7 +178,7 @@ async function* inFrames(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buff
   const frame = Buffer.allocUnsafe(frameBytes);
   let filled = 0;
   for await (const chunk of chunks) {
-    for (let offset = 0; offset < chunk.length; ) {
+    for (let offset = 0; offset < chunk.length;) {
       const part = chunk.subarray(offset, offset + frameBytes - filled);
       frame.set(part, filled);
       filled += part.length;

@@ -66,7 +66,7 @@ export class HighWaterMark {
   }
 
   async #write(): Promise<void> {
-    for (let written = 0; written < this.#wanted && this.#failure === undefined; ) {
+    for (let written = 0; written < this.#wanted && this.#failure === undefined;) {
       written = this.#wanted;
       this.#buffer.writeBigUInt64BE(BigInt(written), 0);
       this.#buffer.writeUInt32BE(crc32(this.#buffer.subarray(0, 8)), 8);

@@ -73,7 +73,7 @@ function writeAll(fd: number, bytes: Buffer, position: number, inline: boolean):
       // On a full disk only a part is written, and the next call fails.
       if (inline) {
         try {
-          for (let offset = 0; offset < bytes.length; ) {
+          for (let offset = 0; offset < bytes.length;) {
             offset += writeSync(fd, bytes, offset, bytes.length - offset, position + offset);
           }
           done();

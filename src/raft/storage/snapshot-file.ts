@@ -107,7 +107,7 @@ export class SnapshotFileReader {
     let position = this.#offset - (this.#end - this.#start);
     let sum = 0;
     const header = Buffer.alloc(this.#isPlain ? 8 : 4);
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       const { bytesRead } = await this.#file.read(header, 0, header.length, position);
       if (bytesRead < header.length) throw damagedFile(this.#name);
       const word = header.readUInt32BE(0);

@@ -54,7 +54,7 @@ export class SessionFolder implements OfferedFolder {
     let rest: Buffer = Buffer.alloc(0);
     // The client sends the files back to back, without framing. This yields the next `size` bytes.
     async function* parts(size: number): AsyncGenerator<Buffer> {
-      for (let missing = size; missing > 0; ) {
+      for (let missing = size; missing > 0;) {
         const chunk = rest.length > 0 ? rest : (await chunks.next()).value;
         if (!chunk) throw malformed("less than it has listed");
         const part = chunk.subarray(0, missing);

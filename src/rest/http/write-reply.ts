@@ -1,5 +1,6 @@
 import type { ServerResponse } from "node:http";
-import { Duplex, PassThrough, Readable, type Writable } from "node:stream";
+import { type Duplex, PassThrough, Readable, type Writable } from "node:stream";
+import { duplexOf } from "../../base/duplex-of.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Reply, StreamReply, UpgradeReply } from "./reply.ts";
 
@@ -117,7 +118,7 @@ async function writeOneWay(
   const output = new PassThrough();
   output.pipe(response);
   // The input side is empty.
-  const pipe = Duplex.from({ readable: Readable.from([]), writable: output });
+  const pipe = duplexOf(Readable.from([]), output);
   await reply.serve(pipe, signal);
   pipe.end();
 }

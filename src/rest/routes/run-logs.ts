@@ -20,7 +20,7 @@ export async function* untilChanged<Line>(
   const watch = async (): Promise<void> => {
     do await sleep(clock, pollMs, ended);
     while (!(await hasChanged()));
-    for (let polls = 0, before = -1; isWriting || (before < linesRead && polls < drainPollsMax); ) {
+    for (let polls = 0, before = -1; isWriting || (before < linesRead && polls < drainPollsMax);) {
       [polls, before] = [polls + 1, linesRead];
       await sleep(clock, pollMs, ended);
     }

@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
-import { Duplex, PassThrough } from "node:stream";
+import { type Duplex, PassThrough } from "node:stream";
 import type { TLSSocket } from "node:tls";
+import { duplexOf } from "../../base/duplex-of.ts";
 import { dialNode, type TlsIdentity } from "../credentials.ts";
 import { greeting, readGreeting, relayProtocol } from "./greeting.ts";
 
@@ -18,7 +19,7 @@ export interface ControlPath {
 export function openTunnel(relay: string | Socket, manager: string, identity: TlsIdentity): Duplex {
   const socket = dialNode(relay, relayProtocol, identity, "worker").setNoDelay(true);
   const [readable, writable] = [new PassThrough(), new PassThrough()];
-  const tunnel = Duplex.from({ readable, writable });
+  const tunnel = duplexOf(readable, writable);
   // Swallow the relay's errors, since "connection refused" would be mistaken for the manager's response.
   socket.on("error", () => {}).once("close", () => tunnel.destroy());
   tunnel.on("error", () => {}).once("close", () => socket.destroy());

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { ContainerSpecInput } from "../../../src/gen/skep/ContainerSpec.ts";
 import type { Service } from "../../../src/gen/skep/Service.ts";
 import { mayReturnToPrevious } from "../../../src/manager/orchestrator/revisions/recovery.ts";
@@ -74,7 +74,7 @@ describe("a converted service", function () {
     released = Object.assign({}, ...modules);
   });
 
-  it("means what 0.8.0 reads from the stored one, also to 0.8.0", () => {
+  it("means what 0.8.0 reads from the stored one, also to 0.8.0", async () => {
     const property = fc.property(unconvertedServices, (stored) => {
       const [service, want] = [migrateService(stored), readingOf(released, stored)];
       assert.equal(readingOf(today, service), want);
@@ -83,7 +83,7 @@ describe("a converted service", function () {
       if (isPausedByFailure(service) && !awaitsFallback(service))
         assert.equal(today.mayReturnToPrevious(service), released.mayReturnToPrevious(stored));
     });
-    fc.assert(property, { numRuns: 2_000 });
+    await fc.assert(property, { numRuns: 2_000 });
   });
 
   it("is classified as 0.8.0 classifies the stored one, also after its next write", () => {

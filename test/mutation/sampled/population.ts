@@ -49,7 +49,12 @@ export async function mutationsOf(name: string, content: string): Promise<Mutati
   // Stryker lists excluded mutants too, and saves the work of placing them.
   const { mutants } = await new Instrumenter(silent as never).instrument(
     [{ name, content, mutate: true }],
-    { plugins: null, excludedMutations: mutators, ignorers: [{ shouldIgnore }] },
+    {
+      plugins: null,
+      legacyDecorators: false,
+      excludedMutations: mutators,
+      ignorers: [{ shouldIgnore }],
+    },
   );
   const lineStarts = [0, ...Array.from(content.matchAll(/\n/g), ({ index }) => index + 1)];
   for (const { location, mutatorName, replacement } of mutants) {

@@ -85,6 +85,6 @@ function filesIn(folder: string, ending: string): string[] {
 }
 
 async function compile(source: string): Promise<string> {
-  const { code } = await transform(source, { loader: "ts", target: "node20" });
+  const { code } = await transform(source, { loader: "ts", target: "node26" });
   return code.replace(/("\.[^"\n]*)\.ts"/g, '$1.js"');
 }

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import Mocha from "mocha";
 import "../../support/runner/fixed-environment.ts";
 import { activate, surveying, takeReached } from "./probe.ts";

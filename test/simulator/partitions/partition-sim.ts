@@ -294,7 +294,7 @@ export class PartitionSim {
   async #untilAtRest(witness: Witness): Promise<void> {
     const { timeline } = this.world;
     const untilMs = timeline.nowMs + healedMaxMs;
-    for (let calm = 0; calm < 3; ) {
+    for (let calm = 0; calm < 3;) {
       await this.world.pass(1_000);
       const why = whyNotAtRest(witness);
       calm = why === undefined ? calm + 1 : 0;

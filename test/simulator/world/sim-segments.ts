@@ -172,7 +172,7 @@ class TornFiles implements SegmentFiles {
       this.#put(path, bytes.subarray(0, randomInteger(this.#random, 0, bytes.length)), position);
       return;
     }
-    for (let from = 0; from < bytes.length; ) {
+    for (let from = 0; from < bytes.length;) {
       const to = Math.min(bytes.length, from + sectorBytes - ((position + from) % sectorBytes));
       if (this.#random.float() < 0.5) this.#put(path, bytes.subarray(from, to), position + from);
       from = to;

@@ -51,7 +51,11 @@ export async function buildKitBuild(
   const id = crypto.randomUUID();
   const session = await upgrade(dial, "/session", id);
   createServer()
-    .on("stream", (stream, headers) => void sendFolder(stream, headers, folders).catch(() => {}))
+    .on(
+      "stream",
+      (stream: ServerHttp2Stream, headers) =>
+        void sendFolder(stream, headers, folders).catch(() => {}),
+    )
     .emit("connection", Object.assign(session, { alpnProtocol: "h2" }));
   const socket = await upgrade(dial, "/grpc");
   const control = connect("http://localhost", { createConnection: () => socket });

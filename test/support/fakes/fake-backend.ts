@@ -263,7 +263,7 @@ const fakeVersion = {
   version: skepVersion,
   gitCommit: "abc1234",
   buildTime: "",
-  nodeVersion: "v20.20.2",
+  nodeVersion: "v26.15.1",
   kernelVersion: "6.18.0",
   architecture: "amd64",
   os: "linux",

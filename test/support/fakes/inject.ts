@@ -1,5 +1,6 @@
-import { Duplex, PassThrough, Readable } from "node:stream";
+import { PassThrough, Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
+import { duplexOf } from "../../../src/base/duplex-of.ts";
 import type { Caller } from "../../../src/rest/access/caller.ts";
 import { commonHeaders, type RestApp } from "../../../src/rest/app.ts";
 
@@ -61,7 +62,7 @@ export async function inject(app: RestApp, request: InjectRequest): Promise<Inje
     case "upgrade": {
       const output = new PassThrough();
       const collected = buffer(output);
-      const pipe = Duplex.from({ readable: Readable.from([]), writable: output });
+      const pipe = duplexOf(Readable.from([]), output);
       await reply.serve(pipe, signal);
       pipe.end();
       return response(101, reply.contentType, await collected, {});

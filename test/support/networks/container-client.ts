@@ -58,7 +58,7 @@ export class ContainerClient {
     const { input, output } = await this.exec(name, `exec 2>&1; ${script}`, create);
     input.end();
     let text = "";
-    for (let rest = await buffer(output); rest.length > 0; ) {
+    for (let rest = await buffer(output); rest.length > 0;) {
       assert.ok(rest[0] === 1 || rest[0] === 2, `not a frame: ${rest}`);
       const end = 8 + rest.readUInt32BE(4);
       text += rest.subarray(8, end);

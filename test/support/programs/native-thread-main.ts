@@ -36,7 +36,7 @@ function loadSlowly(): void {
     "koffi's addon",
   );
   const isLoading = getEnvironmentData("isLoading") as Int32Array;
-  for (const untilMs = performance.now() + 300; performance.now() < untilMs; ) {
+  for (const untilMs = performance.now() + 300; performance.now() < untilMs;) {
     process.dlopen({ exports: {} }, addon);
     Atomics.store(isLoading, 0, 1);
     Atomics.notify(isLoading, 0);

@@ -87,7 +87,7 @@ export class LossyDisk {
   async #write(file: StoredFile, bytes: Buffer, at: number, isDurable: boolean): Promise<number> {
     if (this.isFailing) {
       // Whole sectors reach the disk in any order.
-      for (let from = 0; from < bytes.length; ) {
+      for (let from = 0; from < bytes.length;) {
         const to = Math.min(bytes.length, from + sectorBytes - ((at + from) % sectorBytes));
         const isThere = randomInteger(this.#random, 0, 1) === 1;
         if (isThere) file.durable = patched(file.durable, bytes.subarray(from, to), at + from);

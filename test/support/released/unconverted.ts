@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { ContainerSpecInput } from "../../../src/gen/skep/ContainerSpec.ts";
 import type { Service, ServiceInput } from "../../../src/gen/skep/Service.ts";
 import type { ServiceSpecInput } from "../../../src/gen/skep/ServiceSpec.ts";

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { appendFileSync } from "node:fs";
 import { createServer } from "node:http";
-import { createServer as createHttp2Server } from "node:http2";
+import { createServer as createHttp2Server, type ServerHttp2Stream } from "node:http2";
 import { hostname } from "node:os";
 
 const { VERSION: version = "1", PORT: port = "8000", DELAY_MS: delayMs = "0" } = process.env;
@@ -36,7 +36,7 @@ server.on("upgrade", ({ headers }, socket) => {
 });
 
 // Like a streaming method of gRPC, this returns each message at once, and ends with trailers.
-const grpc = createHttp2Server().on("stream", (stream) => {
+const grpc = createHttp2Server().on("stream", (stream: ServerHttp2Stream) => {
   stream.respond({ "content-type": "application/grpc" }, { waitForTrailers: true });
   stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));
   stream.on("error", () => {}).pipe(stream);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { wholeNumber } from "../whole-number.ts";
 
 // Mocha loads this before the tests. By default, fast-check would draw other cases in each run.

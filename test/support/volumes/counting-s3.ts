@@ -55,7 +55,7 @@ export class CountingS3 {
 // Without TLS, each chunk of an upload begins with a line that has its size and signature.
 function withoutSignatures(body: Buffer): Buffer {
   const chunks: Buffer[] = [];
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const start = body.indexOf("\r\n", at) + 2;
     const size = Number.parseInt(body.toString("latin1", at, start), 16);
     if (!size) return Buffer.concat(chunks);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { BigMap } from "../../../src/base/big-map.ts";
 
 /** More than a map that is not split has. */
@@ -13,12 +13,12 @@ const keyTypes: readonly { name: string; keyOf: (number: number) => string | num
 describe("a big map", () => {
   for (const { name, keyOf } of keyTypes) {
     for (const before of [0, 4_090, many]) {
-      it(`behaves like a Map with ${name} and ${before} entries`, () => {
+      it(`behaves like a Map with ${name} and ${before} entries`, async () => {
         const change = fc.record({
           kind: fc.constantFrom("set", "delete"),
           key: fc.integer({ min: 0, max: before + 20 }),
         });
-        fc.assert(
+        await fc.assert(
           fc.property(fc.array(change, { maxLength: 60 }), (steps) => {
             const [big, plain] = [new BigMap<string | number, number>(), new Map()];
             for (let number = 0; number < before; number += 1) {

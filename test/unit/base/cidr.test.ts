@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   bigIntToIp,
   cidrContains,
@@ -35,8 +35,8 @@ describe("blocks of addresses", () => {
     assert.equal(cidrsOverlap(parseCidr("::/0"), parseCidr("0.0.0.0/0")), false);
     assert.equal(cidrContains(parseCidr("::/0"), "10.0.0.1"), false);
   });
-  it("read every IPv6 address that they print", () => {
-    fc.assert(
+  it("read every IPv6 address that they print", async () => {
+    await fc.assert(
       fc.property(
         fc.bigInt(0n, 2n ** 128n - 1n),
         (value) => ipToBigInt(bigIntToIp(value, 6)) === value,

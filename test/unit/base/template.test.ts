@@ -1,5 +1,5 @@
 import { strict as assert } from "node:assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { isClusterError } from "../../../src/base/errors.ts";
 import { Template } from "../../../src/base/template/template.ts";
 
@@ -151,7 +151,7 @@ describe("template", () => {
     assert.equal(template.render({}), "A=1");
   });
 
-  it("throws only INVALID_ARGUMENT", () => {
+  it("throws only INVALID_ARGUMENT", async () => {
     const words = fc.constantFrom(
       "{{",
       "}}",
@@ -177,7 +177,7 @@ describe("template", () => {
       "with ",
       "}}{{",
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(words, { maxLength: 12 }), (parts) => {
         try {
           new Template(parts.join("")).render(data);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assert as assertThat, must, unreachable } from "../../../src/base/assert.ts";
 import { Backoff, backoffMs } from "../../../src/base/async/backoff.ts";
 import { ClusterError, errnoCode, errorMessage, isClusterError } from "../../../src/base/errors.ts";
@@ -23,8 +23,8 @@ import { randomInteger, systemRandom } from "../../../src/base/random.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
 describe("ip", () => {
-  it("converts addresses to numbers and back", () => {
-    fc.assert(
+  it("converts addresses to numbers and back", async () => {
+    await fc.assert(
       fc.property(fc.ipV4(), (ip) => {
         assert.equal(numberToIp(ipToNumber(ip)), ip);
       }),
@@ -109,8 +109,8 @@ describe("addresses of hosts", () => {
 });
 
 describe("ids", () => {
-  it("have the right length and characters", () => {
-    fc.assert(
+  it("have the right length and characters", async () => {
+    await fc.assert(
       fc.property(fc.integer(), (seed) => {
         assert.match(newId(seededRandom(seed)), /^[0-9a-z]{25}$/);
       }),

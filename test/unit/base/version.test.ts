@@ -34,9 +34,10 @@ describe("a Node that is too old", () => {
   for (const { version, isRefused } of [
     { version: "8.19.0", isRefused: true },
     { version: "18.19.0", isRefused: true },
-    { version: "20.14.1", isRefused: true },
-    { version: "20.15.0", isRefused: false },
-    { version: "22.0.0", isRefused: false },
+    { version: "24.24.0", isRefused: true },
+    { version: "26.14.0", isRefused: true },
+    { version: "26.15.0", isRefused: false },
+    { version: "27.0.0", isRefused: false },
   ]) {
     it(`is ${isRefused ? "refused with the way out" : "not seen in"} ${version}`, () => {
       const versions = JSON.stringify({ value: { node: version } });
@@ -47,7 +48,7 @@ describe("a Node that is too old", () => {
       });
       assert.equal(status, isRefused ? 1 : 0);
       if (isRefused) {
-        assert.match(stderr, new RegExp(`needs Node 20\\.15 or later, this is ${version}`));
+        assert.match(stderr, new RegExp(`needs Node 26\\.15 or later, this is ${version}`));
         assert.match(stderr, /npm install/);
       }
     });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import dns2 from "dns2";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { must } from "../../../src/base/assert.ts";
 import { relayResponse, resolveLocally } from "../../../src/dns/handlers/resolve.ts";
 import { isInternalOnly } from "../../../src/dns/records.ts";
@@ -268,9 +268,9 @@ describe("DNS packets", () => {
       return packet;
     });
 
-  it("never throws for random bytes, and answers readable queries", () => {
+  it("never throws for random bytes, and answers readable queries", async () => {
     const zone = buildZone(input);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(bytes, nearly), (packet) => {
         const query = readQuery(packet);
         truncate(Buffer.concat([good, packet]), must(readQuery(good), "query"), 100);

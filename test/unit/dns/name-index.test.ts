@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type NamedEndpoint,
   type NamedService,
@@ -59,8 +59,8 @@ function allAnswers(index: NameIndex): unknown {
 }
 
 describe("NameIndex", () => {
-  it("answers after many updates like a new index", () => {
-    fc.assert(
+  it("answers after many updates like a new index", async () => {
+    await fc.assert(
       fc.property(fc.array(sources, { minLength: 1, maxLength: 6 }), (states) => {
         const updated = new NameIndex();
         const fresh = new NameIndex();

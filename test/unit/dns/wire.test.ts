@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import dns2 from "dns2";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { must } from "../../../src/base/assert.ts";
-import { BitReader, BitWriter } from "../../../src/dns/bit-buffers.ts";
+import { BitWriter } from "../../../src/dns/bit-writer.ts";
 import {
   type AnswerRecord,
   isResponseTo,
@@ -21,9 +21,9 @@ function decoded(records: readonly AnswerRecord[]) {
 }
 
 describe("DNS messages through dns2", () => {
-  it("reads and writes the same bits as dns2's own buffers", () => {
+  it("writes the same bits as dns2's own writer", async () => {
     const word = fc.tuple(fc.nat(), fc.integer({ min: 0, max: 32 }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(word, { maxLength: 80, size: "max" }), (words) => {
         const fields = words.flatMap(([value, split]) =>
           [split, 32 - split].map((bits) => ({ value, bits })),
@@ -32,8 +32,6 @@ describe("DNS messages through dns2", () => {
         for (const { value, bits } of fields)
           for (const writer of [ours, theirs]) writer.write(value, bits);
         assert.deepEqual(ours.toBuffer(), theirs.toBuffer());
-        const reader = new BitReader(ours.toBuffer());
-        for (const { value, bits } of fields) assert.equal(reader.read(bits), value % 2 ** bits);
       }),
     );
   });

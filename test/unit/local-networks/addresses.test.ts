@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseSubnet, subnetContains, subnetsOverlap } from "../../../src/base/ip.ts";
 import { readBridgeOptions } from "../../../src/local-networks/bridge-options.ts";
 import { planNewEndpoint } from "../../../src/local-networks/plan-new-endpoint.ts";
@@ -72,7 +72,7 @@ describe("nextSubnet", () => {
     assert.equal(nextSubnet(defaultAddressPools, []), "172.17.0.0/16");
     assert.equal(nextSubnet(defaultAddressPools, subnets("172.16.0.0/12")), "192.168.0.0/20");
   });
-  it("never chooses a subnet that overlaps one in use", () => {
+  it("never chooses a subnet that overlaps one in use", async () => {
     const cidr = fc
       .tuple(
         fc.integer({ min: 0, max: 255 }),
@@ -80,7 +80,7 @@ describe("nextSubnet", () => {
         fc.integer({ min: 12, max: 32 }),
       )
       .map(([a, b, prefix]) => parseSubnet(`172.${a}.${b}.0/${prefix}`));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(cidr, { maxLength: 30 }), (taken) => {
         const given = parseSubnet(nextSubnet(defaultAddressPools, taken));
         assert.ok(!taken.some((other) => subnetsOverlap(given, other)));

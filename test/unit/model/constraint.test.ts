@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { matchesConstraints, parseConstraint } from "../../../src/model/constraint.ts";
 import { aNode } from "../../support/fakes/builders.ts";
 
@@ -66,12 +66,12 @@ describe("placement constraints", () => {
     });
   }
 
-  it("are parsed with any white space", () => {
+  it("are parsed with any white space", async () => {
     const label = fc.stringMatching(/^[a-z][a-zA-Z0-9_.-]{0,10}$/);
     const value = fc.stringMatching(/^[a-zA-Z0-9_]([a-zA-Z0-9 _:.-]{0,8}[a-zA-Z0-9])?$/);
     const space = fc.stringMatching(/^ {0,2}$/);
     const operator = fc.constantFrom("==", "!=");
-    fc.assert(
+    await fc.assert(
       fc.property(label, operator, value, space, (key, sign, text, gap) => {
         const read = parseConstraint(`${gap}node.labels.${key}${gap}${sign}${gap}${text}${gap}`);
         assert.deepEqual(read, {
@@ -84,8 +84,8 @@ describe("placement constraints", () => {
     );
   });
 
-  it("throw only INVALID_ARGUMENT", () => {
-    fc.assert(
+  it("throw only INVALID_ARGUMENT", async () => {
+    await fc.assert(
       fc.property(fc.string(), (text) => {
         try {
           matchesConstraints([parseConstraint(`node.ip${text}`)], node);

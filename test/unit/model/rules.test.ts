@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { GenericResource } from "../../../src/gen/skep/GenericResource.ts";
 import type { TaskState } from "../../../src/gen/skep/TaskState.ts";
 import {
@@ -52,8 +52,8 @@ describe("task states", () => {
 });
 
 describe("time", () => {
-  it("converts milliseconds to timestamps and durations and back", () => {
-    fc.assert(
+  it("converts milliseconds to timestamps and durations and back", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: -1e12, max: 4e12 }), (ms) => {
         assert.equal(timestampMs(toTimestamp(ms)), ms);
         assert.equal(durationMs(toDuration(ms), 7), ms);

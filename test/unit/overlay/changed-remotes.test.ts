@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { withChangedRemotes } from "../../../src/overlay/networks/changed-remotes.ts";
 import {
   type DesiredNetwork,
@@ -22,10 +22,10 @@ const network: fc.Arbitrary<DesiredNetwork> = fc.record({
 });
 
 describe("withChangedRemotes", () => {
-  it("leads to the same plan as the whole networks do", () => {
+  it("leads to the same plan as the whole networks do", async () => {
     const plan = (from: DesiredNetwork, to: DesiredNetwork) =>
       planNetwork("/ns", to, expectedNetwork(from, emptyObservedNetwork));
-    fc.assert(
+    await fc.assert(
       fc.property(network, network, (from, to) => {
         const narrow = plan(withChangedRemotes(from, to), withChangedRemotes(to, from));
         assert.deepEqual(narrow, plan(from, to));
@@ -33,7 +33,9 @@ describe("withChangedRemotes", () => {
     );
   });
 
-  it("leaves no endpoint of an unchanged network", () => {
-    fc.assert(fc.property(network, (same) => withChangedRemotes(same, same).remotes.size === 0));
+  it("leaves no endpoint of an unchanged network", async () => {
+    await fc.assert(
+      fc.property(network, (same) => withChangedRemotes(same, same).remotes.size === 0),
+    );
   });
 });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type DesiredNetwork,
   desiredNetwork,
@@ -122,7 +122,7 @@ describe("planNetwork", () => {
     });
   }
 
-  it("has no further commands after a plan was applied", () => {
+  it("has no further commands after a plan was applied", async () => {
     const addresses = fc.uniqueArray(fc.integer({ min: 1, max: 254 }), { maxLength: 8 });
     const anyWanted = fc.tuple(addresses, fc.integer({ min: 1, max: 3 })).map(
       ([bytes, node]): DesiredNetwork => ({
@@ -132,7 +132,7 @@ describe("planNetwork", () => {
         unreachable: new Set(),
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(anyWanted, anyWanted, (before, after) => {
         const observed = expectedNetwork(before, emptyObservedNetwork);
         const done = expectedNetwork(after, observed);

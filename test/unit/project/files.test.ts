@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseFile } from "../../../src/project/load/parse.ts";
 import { Problems } from "../../../src/project/problems.ts";
 import { readStack } from "../../../src/project/semantics/read-stack.ts";
@@ -125,8 +125,8 @@ services:
     assert.match(problems.errors[0]?.message ?? "", /too large/);
   });
 
-  it("never throws, whatever the text", () => {
-    fc.assert(fc.property(fc.string(), (text) => void read(text)));
+  it("never throws, whatever the text", async () => {
+    await fc.assert(fc.property(fc.string(), (text) => void read(text)));
     const words = fc.constantFrom(
       "services",
       "a",
@@ -148,7 +148,7 @@ services:
       "!reset",
       '"',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(words, { maxLength: 40 }), (parts) => void read(parts.join(""))),
     );
   });

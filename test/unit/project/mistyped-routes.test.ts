@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   parseRoute,
   parseRoutes,
@@ -158,7 +158,7 @@ describe("any list of mistyped routes", () => {
     );
   });
 
-  it("is refused, or every written route and option is in the spec", () => {
+  it("is refused, or every written route and option is in the spec", async () => {
     const outcomes = new Set<string>();
     const deploys = fc.record({
       entries: fc.array(entry, { minLength: 1, maxLength: 3 }),
@@ -183,7 +183,7 @@ describe("any list of mistyped routes", () => {
       const written = entries.map(({ target, rest }) => [target, ...rest].join(","));
       assert.deepEqual(routeTexts(routes), written, deploy.keys);
     });
-    fc.assert(property, { numRuns: 1500 });
+    await fc.assert(property, { numRuns: 1500 });
     assert.equal(outcomes.size, 3);
   });
 });

@@ -1,6 +1,6 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the variables of compose files look like this
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseDotenv } from "../../../src/api/syntax/variables/dotenv.ts";
 import { substitute } from "../../../src/api/syntax/variables/substitute.ts";
 import { formatDuration } from "../../../src/base/duration.ts";
@@ -64,8 +64,8 @@ describe("variables in compose files", () => {
     assert.deepEqual(unset, ["A", "B", "G"]);
   });
 
-  it("keeps any text with doubled dollar signs", () => {
-    fc.assert(
+  it("keeps any text with doubled dollar signs", async () => {
+    await fc.assert(
       fc.property(fc.string(), (text) => {
         assert.equal(
           substitute(text.replaceAll("$", "$$$$"), () => undefined),
@@ -181,8 +181,8 @@ describe("env files", () => {
     assert.equal(parseDotenv(lines, () => undefined).assignments.length, 200_000);
   });
 
-  it("never throw", () => {
-    fc.assert(fc.property(fc.string(), (any) => void parseDotenv(any, () => undefined)));
+  it("never throw", async () => {
+    await fc.assert(fc.property(fc.string(), (any) => void parseDotenv(any, () => undefined)));
   });
 });
 
@@ -205,9 +205,9 @@ describe("shell words", () => {
     it(JSON.stringify(given), () => assert.deepEqual(shellWords(given), want));
   }
 
-  it("keep quoted words", () => {
+  it("keep quoted words", async () => {
     const quoted = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.string()), (words) => {
         assert.deepEqual(shellWords(words.map(quoted).join(" ")), words);
       }),
@@ -231,8 +231,8 @@ describe("durations", () => {
     it(text, () => assert.equal(formatDuration(parseDuration("x", text)), want));
   }
 
-  it("are the same after formatting and parsing", () => {
-    fc.assert(
+  it("are the same after formatting and parsing", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 1e15 }), (nanos) => {
         assert.equal(parseDuration("x", formatDuration(nanos)), nanos);
       }),

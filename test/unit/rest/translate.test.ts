@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { elapsedInWords } from "../../../src/base/elapsed.ts";
 import type { Config } from "../../../src/gen/skep/Config.ts";
 import type { ServiceSpec, ServiceSpecInput } from "../../../src/gen/skep/ServiceSpec.ts";
@@ -185,8 +185,8 @@ function plain(value: unknown): unknown {
 }
 
 describe("rest translation", () => {
-  it("converts every service spec to JSON and back without changes", () => {
-    fc.assert(
+  it("converts every service spec to JSON and back without changes", async () => {
+    await fc.assert(
       fc.property(serviceSpec, (spec) => {
         const back = readServiceSpec(sent(serviceSpecJson(spec)));
         assert.deepEqual(plain(withDatabaseClassification(back)), plain(spec));
@@ -195,7 +195,7 @@ describe("rest translation", () => {
     );
   });
 
-  it("reads any JSON or refuses it with 400 or 501", () => {
+  it("reads any JSON or refuses it with 400 or 501", async () => {
     const key = fc.constantFrom("TaskTemplate", "ContainerSpec", "Mode", "Mounts", "Name", "Env");
     const { tree } = fc.letrec((tie) => ({
       tree: fc.oneof(
@@ -205,7 +205,7 @@ describe("rest translation", () => {
         fc.dictionary(key, tie("tree"), { maxKeys: 4 }),
       ),
     }));
-    fc.assert(
+    await fc.assert(
       fc.property(tree, (body) => {
         try {
           const spec = readServiceSpec(body);
@@ -218,14 +218,14 @@ describe("rest translation", () => {
     );
   });
 
-  it("converts node, config and network specs to JSON and back", () => {
+  it("converts node, config and network specs to JSON and back", async () => {
     const annotations = fc.record({ name: text, labels: textMap });
     const node = fc.record({
       annotations,
       desiredRole: word("WORKER", "MANAGER"),
       availability: word("ACTIVE", "PAUSE", "DRAIN"),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(node, (spec) => {
         assert.deepEqual(plain(readNodeSpec(sent(nodeSpecJson(spec)))), plain(spec));
       }),
@@ -235,7 +235,7 @@ describe("rest translation", () => {
       data: fc.uint8Array({ maxLength: 20 }).map((bytes) => Buffer.from(bytes)),
       templating: orNull(driver),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(configSpec, (spec) => {
         const config: Config = { id: "x", meta: null, spec };
         const back = readConfigSpec(sent(configJson(config).Spec));

@@ -1,23 +1,23 @@
 import { strict as assert } from "node:assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { isClusterError } from "../../../src/base/errors.ts";
 import { encodeFrame, type FrameKind, FrameReader } from "../../../src/rpc/link/frames.ts";
 
 describe("frames of a link", () => {
   const kinds: readonly FrameKind[] = ["ping", "pong", "message", "end"];
 
-  it("arrive unchanged, however the connection splits them", () => {
+  it("arrive unchanged, however the connection splits them", async () => {
     const frame = fc.record({
       kind: fc.constantFrom(...kinds),
       payload: fc.uint8Array({ maxLength: 40 }),
     });
     const cuts = fc.array(fc.integer({ min: 1, max: 30 }), { maxLength: 60 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(frame, { maxLength: 12 }), cuts, (frames, lengths) => {
         const bytes = Buffer.concat(frames.map(({ kind, payload }) => encodeFrame(kind, payload)));
         const reader = new FrameReader();
         const heard: string[] = [];
-        for (let at = 0; at < bytes.length; ) {
+        for (let at = 0; at < bytes.length;) {
           const end = at + (lengths.pop() ?? bytes.length);
           reader.push(bytes.subarray(at, end), (kind, payload) =>
             heard.push(`${kind} ${payload.toString("hex")}`),

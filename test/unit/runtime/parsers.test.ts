@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { signalNumber } from "../../../src/model/containers/signal.ts";
 import { parseBlockIo, parseNetDev, readStats } from "../../../src/runtime/cgroups/stats.ts";
 import { parseProcess } from "../../../src/runtime/cgroups/top.ts";
@@ -44,8 +44,8 @@ describe("log lines", () => {
     assert.equal(parseLogTime("1970-01-01"), undefined);
   });
 
-  it("give the same lines for all chunk sizes", () => {
-    fc.assert(
+  it("give the same lines for all chunk sizes", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 9 })), (chunks) => {
         const splitter = new LineSplitter();
         const lines = chunks.flatMap((chunk) => splitter.push(chunk));

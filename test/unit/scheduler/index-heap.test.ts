@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { IndexHeap } from "../../../src/scheduler/index-heap.ts";
 
 /** A simple model that sorts for each request. */
@@ -33,9 +33,9 @@ class SortedList {
 }
 
 describe("IndexHeap", () => {
-  it("returns the number with the lowest key after any changes", () => {
+  it("returns the number with the lowest key after any changes", async () => {
     const step = fc.oneof(fc.constant("remove" as const), fc.constant("add" as const), fc.nat(6));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.nat(6), { maxLength: 20 }),
         fc.array(step, { maxLength: 60 }),

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { TaskInput } from "../../../src/gen/skep/Task.ts";
 import { nodeInfoOf } from "../../../src/scheduler/node-info.ts";
 import { schedule } from "../../../src/scheduler/schedule.ts";
@@ -169,10 +169,10 @@ describe("schedule", () => {
     assert.match(result.unplaced[0]?.explanation ?? "", /host-mode port already in use on 2 nodes/);
   });
 
-  it("is even, never exceeds a node's resources, and does not depend on the order of nodes", () => {
+  it("is even, never exceeds a node's resources, and does not depend on the order of nodes", async () => {
     const sizes = fc.array(fc.integer({ min: 0, max: 6 }), { minLength: 1, maxLength: 8 });
     const groups = fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1, maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, groups, fc.boolean(), (cpus, counts, reserve) => {
         const nodes = cpus.map((count, index) =>
           nodeInfoOf(

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ServiceTallies } from "../../../src/scheduler/service-tallies.ts";
 
 const nodes = 40;
 
 describe("ServiceTallies", () => {
-  it("counts tasks by service and node", () => {
+  it("counts tasks by service and node", async () => {
     const counted = fc.tuple(fc.constantFrom("a", "b"), fc.nat(nodes - 1));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(counted, { maxLength: 60 }), (steps) => {
         const tallies = new ServiceTallies();
         const indexes = Array.from({ length: nodes }, () => tallies.addNode());

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { IdSet } from "../../../src/scheduler/id-set.ts";
 import { TaskQueue } from "../../../src/scheduler/task-queue.ts";
 import { aTask } from "../../support/fakes/builders.ts";
@@ -42,8 +42,8 @@ describe("TaskQueue", () => {
     assert.deepEqual(queue.take(9), ["t7"]);
   });
 
-  it("returns every task of a large group once and in order", () => {
-    fc.assert(
+  it("returns every task of a large group once and in order", async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.nat({ max: 230 })),
         fc.integer({ min: 1, max: 150 }),
@@ -89,9 +89,9 @@ describe("TaskQueue", () => {
 });
 
 describe("IdSet", () => {
-  it("behaves like a Set", () => {
+  it("behaves like a Set", async () => {
     const id = fc.string({ minLength: 1, maxLength: 2 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(fc.boolean(), id), { maxLength: 80 }), (steps) => {
         const [ours, model] = [new IdSet(), new Set<string>()];
         for (const [isAdd, text] of steps) {

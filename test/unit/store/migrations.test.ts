@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createReadStream, readFileSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { must } from "../../../src/base/assert.ts";
 import type { Service, ServiceInput } from "../../../src/gen/skep/Service.ts";
 import type { TaskInput } from "../../../src/gen/skep/Task.ts";
@@ -171,8 +171,8 @@ describe("the migration", () => {
     ])(() => migrate("cluster", stored).removedServices?.services);
   });
 
-  it("is pure and idempotent, and gives what the decoder would", () => {
-    fc.assert(
+  it("is pure and idempotent, and gives what the decoder would", async () => {
+    await fc.assert(
       fc.property(unconvertedServices, (stored) => {
         const service = migrate("service", deepFreeze(stored));
         const task = migrate("task", deepFreeze(unconvertedTask(stored)));
@@ -183,14 +183,14 @@ describe("the migration", () => {
     );
   });
 
-  it("changes no version, and makes no task outdated", () => {
+  it("changes no version, and makes no task outdated", async () => {
     const nodes = nodesOf(stateWith());
     const versionsOf = ({ meta, specVersion, previousSpecVersion }: Service) => [
       meta,
       specVersion,
       previousSpecVersion,
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(unconvertedServices, (stored) => {
         const service = migrate("service", stored);
         // With another spec version, the orchestrator compares the specs.
@@ -203,8 +203,8 @@ describe("the migration", () => {
     );
   });
 
-  it("leaves all specs in the next entry, for a manager that holds the service unconverted", () => {
-    fc.assert(
+  it("leaves all specs in the next entry, for a manager that holds the service unconverted", async () => {
+    await fc.assert(
       fc.property(unconvertedServices, (stored) => {
         const view = stateWith({ service: [stored] });
         const service = must(view.get("service", stored.id), "the service");

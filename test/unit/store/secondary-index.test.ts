@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SecondaryIndex } from "../../../src/store/tables/secondary-index.ts";
 
 interface Item {
@@ -13,8 +13,8 @@ describe("a secondary index", () => {
     keys: fc.option(fc.uniqueArray(fc.constantFrom("a", "b"))),
   });
 
-  it("finds the same objects as a full search", () => {
-    fc.assert(
+  it("finds the same objects as a full search", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const index = new SecondaryIndex<Item>((item) => item.keys);
         const items = new Map<string, Item>();

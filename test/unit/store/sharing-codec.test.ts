@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { TaskInput } from "../../../src/gen/skep/Task.ts";
 import { deepFreeze } from "../../../src/store/deep-freeze.ts";
 import { completeObject, objectCodecs } from "../../../src/store/object-codecs.ts";
@@ -43,9 +43,9 @@ const tasks = fc
   .map(task);
 
 describe("the codec that caches specs", () => {
-  it("is compatible with the general codec in both directions", () => {
+  it("is compatible with the general codec in both directions", async () => {
     const codec = new SharingCodec();
-    fc.assert(
+    await fc.assert(
       fc.property(tasks, (made) => {
         assert.deepEqual(codec.decode("task", plain.encode(made)), made);
         const encoded = codec.encode("task", deepFreeze(structuredClone(made)));

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { isClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { Store } from "../../../src/store/store.ts";
@@ -130,38 +130,35 @@ function assertSame(view: StoreView, state: Naive): void {
 describe("the store, compared with a simple model", () => {
   it("has the same content after random transactions, and so does a replica", async () => {
     await fc.assert(
-      fc.asyncProperty(
-        fc.array(fc.array(step, { maxLength: 6 }), { maxLength: 8 }),
-        async (runs) => {
-          const { store, proposer } = createBareStore();
-          const replica = new Store({ proposer, clock: { now: () => 0 }, log: silentLogger });
-          let replicaIndex = 0;
-          const propose = proposer.propose.bind(proposer);
-          proposer.propose = (data) => {
-            replicaIndex += 1;
-            replica.stateMachine.apply({ index: replicaIndex, data });
-            return propose(data);
-          };
-          const state: Naive = { tasks: new Map(), services: new Map() };
-          for (const run of runs) {
-            await store.update((tx) => {
-              for (const one of run) {
-                let outcome = "ok";
-                try {
-                  onStore(tx, one);
-                } catch (error) {
-                  outcome = isClusterError(error) ? error.code : String(error);
-                }
-                assert.equal(outcome, onNaive(state, one), JSON.stringify(one));
-                assertSame(tx, state);
+      fc.property(fc.array(fc.array(step, { maxLength: 6 }), { maxLength: 8 }), async (runs) => {
+        const { store, proposer } = createBareStore();
+        const replica = new Store({ proposer, clock: { now: () => 0 }, log: silentLogger });
+        let replicaIndex = 0;
+        const propose = proposer.propose.bind(proposer);
+        proposer.propose = (data) => {
+          replicaIndex += 1;
+          replica.stateMachine.apply({ index: replicaIndex, data });
+          return propose(data);
+        };
+        const state: Naive = { tasks: new Map(), services: new Map() };
+        for (const run of runs) {
+          await store.update((tx) => {
+            for (const one of run) {
+              let outcome = "ok";
+              try {
+                onStore(tx, one);
+              } catch (error) {
+                outcome = isClusterError(error) ? error.code : String(error);
               }
-            });
-            assertSame(store.view(), state);
-          }
-          assert.deepEqual([...replica.view().all("task")], [...store.view().all("task")]);
-          assert.deepEqual([...replica.view().all("service")], [...store.view().all("service")]);
-        },
-      ),
+              assert.equal(outcome, onNaive(state, one), JSON.stringify(one));
+              assertSame(tx, state);
+            }
+          });
+          assertSame(store.view(), state);
+        }
+        assert.deepEqual([...replica.view().all("task")], [...store.view().all("task")]);
+        assert.deepEqual([...replica.view().all("service")], [...store.view().all("service")]);
+      }),
       { numRuns: 60 },
     );
   });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { TaskInput } from "../../../src/gen/skep/Task.ts";
 import type { TaskStatusInput } from "../../../src/gen/skep/TaskStatus.ts";
 import { taskStates } from "../../../src/model/task-state.ts";
@@ -88,9 +88,9 @@ const taskFields = {
 const tasks: fc.Arbitrary<TaskInput> = fc.record(taskFields, { requiredKeys: [] });
 
 describe("the task codec", () => {
-  it("is compatible with the general codec for every field", () => {
+  it("is compatible with the general codec for every field", async () => {
     const codec = new SharingCodec();
-    fc.assert(
+    await fc.assert(
       fc.property(tasks, (input) => {
         const made = completeObject("task", input);
         assert.deepEqual(codec.decode("task", plain.encode(made)), made);

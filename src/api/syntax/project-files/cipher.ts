@@ -1,4 +1,4 @@
-import { type Cipher, createCipheriv, createHmac } from "node:crypto";
+import { type Cipheriv, createCipheriv, createHmac } from "node:crypto";
 import { bytesMax } from "./archive.ts";
 
 // A large archive is encrypted and stored as the only file of an image, whose content-addressed ID ensures integrity.
@@ -10,7 +10,7 @@ export const archiveName = "sealed";
 export const encryptedBytesMax = bytesMax + 64 * 2 ** 20;
 
 /** Both encrypts and decrypts (CTR mode). Each salt derives a different key, so a zero IV is safe. */
-export function cipherOf(secret: Uint8Array, salt: Uint8Array): Cipher {
+export function cipherOf(secret: Uint8Array, salt: Uint8Array): Cipheriv {
   const key = createHmac("sha256", salt).update(secret).digest();
   return createCipheriv("aes-256-ctr", key, Buffer.alloc(16));
 }

@@ -33,7 +33,10 @@ export async function serveCalls(
 ): Promise<void> {
   if (socket.destroyed) return;
   const server = createServer({ settings: { maxConcurrentStreams: callsMax } });
-  server.on("stream", (stream, headers) => void handleCall(stream, headers, methods));
+  server.on(
+    "stream",
+    (stream: ServerHttp2Stream, headers) => void handleCall(stream, headers, methods),
+  );
   const closed = new Promise((resolve) => socket.once("close", resolve));
   // The API's sockets allow half-open connections, so turn that off. Claim ALPN "h2", because Node rejects a TLS socket
   // that did not negotiate HTTP/2.

@@ -13,7 +13,7 @@ import { renderTodaysValues } from "./todays-values.ts";
 export async function planRollback(run: RollbackRun, to: number): Promise<RollbackPlan> {
   const { session, stack, releases, flags } = run;
   const first = await planFor(run, to);
-  for (let candidate = first; ; ) {
+  for (let candidate = first; ;) {
     const { plan, target, skipsDowngrade } = candidate;
     const { Release, Unchanged } = plan.dryRun;
     if (flags.to !== undefined || (!Unchanged && changesText(Release, false) !== "")) return plan;

@@ -207,7 +207,7 @@ export class NodeAdoption {
 
   async #waitForTasksToExit(project: string): Promise<void> {
     const { clock } = this.#deps;
-    for (const endMs = clock.monotonic() + stopWaitMs; clock.monotonic() < endMs; ) {
+    for (const endMs = clock.monotonic() + stopWaitMs; clock.monotonic() < endMs;) {
       const live = (await this.#docker.containers()).filter(isLive);
       if (!live.some(({ Labels }) => projectKindOf(project, Labels) === "stack")) return;
       await sleep(clock, stopPollMs, this.#stop.signal);

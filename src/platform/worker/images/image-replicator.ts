@@ -43,7 +43,7 @@ export class ImageReplicator {
       const registryAuth = "";
       if (!signal.aborted) await this.#images.obtain(reference, registryAuth, signal);
     };
-    for (let delayMs = retryMs; !signal.aborted; ) {
+    for (let delayMs = retryMs; !signal.aborted;) {
       // `obtain` has already logged any error.
       const isDiskFull = await this.#limiter.run(obtain).then(() => false, isShortage);
       await sleep(this.#clock, delayMs, signal).catch(() => {});

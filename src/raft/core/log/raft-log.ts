@@ -190,7 +190,7 @@ export class RaftLog {
 
   /** Whether a committed configuration change is not applied yet. */
   hasUnappliedConfChange(): boolean {
-    for (let low = this.#applied + 1; low <= this.#committed; ) {
+    for (let low = this.#applied + 1; low <= this.#committed;) {
       const entries = this.slice(low, this.#committed + 1, scanBytes);
       if (entries === undefined || entries.length === 0) return true; // A snapshot waits to be applied.
       if (entries.some((entry) => entry.type === "conf-change")) return true;

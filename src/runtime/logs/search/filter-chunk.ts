@@ -139,7 +139,7 @@ function forEachRecord(
   const head = new RegExp(recordHeader);
   let second = "";
   let secondMs = Number.NaN;
-  for (let nextRecordAt = 0; ; ) {
+  for (let nextRecordAt = 0; ;) {
     const offset = skipToCandidate(nextRecordAt);
     const end = text.indexOf("\n", offset);
     if (end < 0) return;

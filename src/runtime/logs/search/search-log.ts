@@ -119,7 +119,7 @@ class Scan {
     let surplus = Math.max(0, total + rest.length - count);
     for (const segment of segments) {
       this.#position = segment.from;
-      for (let left = segment.count; left > 0; ) {
+      for (let left = segment.count; left > 0;) {
         const lines = (await this.#step(false))?.lines.slice(0, left);
         if (lines === undefined) break;
         yield* lines.slice(surplus).map(entryOf);

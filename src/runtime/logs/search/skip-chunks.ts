@@ -16,7 +16,7 @@ export function skipChunks(
 ): number {
   let partialLines: PartialLines = { stdout: undefined, stderr: undefined };
   let skippedTo = start;
-  for (let offset = start; ; ) {
+  for (let offset = start; ;) {
     const bytes = read(offset);
     if (bytes.length < streamChunkBytes) return skippedTo;
     const chunk = bytes.subarray(0, bytes.lastIndexOf(0x0a) + 1);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { numberToIp } from "../../../../src/base/ip.ts";
 import { AddressPool } from "../../../../src/manager/allocator/address-pool.ts";
 
@@ -64,8 +64,8 @@ describe("AddressPool", () => {
     assert.equal(other.hold(pool.subnet.base + 2, "a"), true, "only its owner frees it");
   });
 
-  it("never allocates an address twice", () => {
-    fc.assert(
+  it("never allocates an address twice", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(9), { maxLength: 60 }), (steps) => {
         const pool = new AddressPool({ ...config, subnet: "10.0.1.0/28" });
         const held: number[] = [];

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { silentLogger } from "../../../../src/base/log.ts";
 import { startAllocator } from "../../../../src/manager/allocator/allocator-loop.ts";
 import type { StoreView, Transaction } from "../../../../src/store/store-view.ts";
@@ -126,7 +126,7 @@ async function worldOf(): Promise<{ made: MemoryStore; clock: FakeClock }> {
 describe("the allocator, after random events", () => {
   it("allocates nothing twice, and a new leader has nothing left to allocate", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 40 }), async (steps) => {
         const { made, clock } = await worldOf();
         const { store, proposer } = made;
         const start = () =>

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { ServiceInput } from "../../../../src/gen/skep/Service.ts";
 import type { Task } from "../../../../src/gen/skep/Task.ts";
 import {
@@ -112,9 +112,9 @@ describe("a rebalanced service", () => {
     );
   });
 
-  it("moves one task at a time until it is even, and never has too few tasks", () => {
+  it("moves one task at a time until it is even, and never has too few tasks", async () => {
     const order = fc.constantFrom("START_FIRST" as const, "STOP_FIRST" as const);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 9 }),
         fc.integer({ min: 1, max: 3 }),

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Task } from "../../../../src/gen/skep/Task.ts";
 import { observedState, shouldRun } from "../../../../src/manager/orchestrator/task-queries.ts";
 import { specWith, ToyCluster } from "../../../support/raft/toy-cluster.ts";
@@ -39,8 +39,8 @@ function assertAtRest(cluster: ToyCluster): void {
 }
 
 describe("reconcileService", () => {
-  it("ends with one running task in each slot", () => {
-    fc.assert(
+  it("ends with one running task in each slot", async () => {
+    await fc.assert(
       fc.property(fc.nat(8), fc.nat(8), fc.nat(), (before, after, seed) => {
         const cluster = new ToyCluster({ replicated: { replicas: before } });
         cluster.settle(600_000, unevenly(seed));
@@ -54,9 +54,9 @@ describe("reconcileService", () => {
     );
   });
 
-  it("moves tasks from nodes that fail, are drained or are removed", () => {
+  it("moves tasks from nodes that fail, are drained or are removed", async () => {
     const fate = fc.constantFrom("down", "drain", "removed");
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 6 }), fate, fc.nat(), (replicas, what, seed) => {
         const cluster = new ToyCluster({ replicated: { replicas } });
         cluster.settle();
@@ -78,9 +78,9 @@ describe("reconcileService", () => {
     );
   });
 
-  it("updates at most `parallelism` slots at once, even when the leader changes", () => {
+  it("updates at most `parallelism` slots at once, even when the leader changes", async () => {
     const order = fc.constantFrom("STOP_FIRST" as const, "START_FIRST" as const);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 7 }),
         fc.integer({ min: 1, max: 4 }),
@@ -120,9 +120,9 @@ describe("reconcileService", () => {
     );
   });
 
-  it("can replace an update by a newer spec at any time", () => {
+  it("can replace an update by a newer spec at any time", async () => {
     const order = fc.constantFrom("STOP_FIRST" as const, "START_FIRST" as const);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(4000), order, fc.nat(), (afterMs, updateOrder, seed) => {
         const given = {
           replicated: { replicas: 4 },
@@ -143,10 +143,10 @@ describe("reconcileService", () => {
     );
   });
 
-  it("rolls back to the previous spec, without losing capacity if start-first", () => {
+  it("rolls back to the previous spec, without losing capacity if start-first", async () => {
     const order = fc.constantFrom("STOP_FIRST" as const, "START_FIRST" as const);
     const behaviour = fc.constantFrom("fails" as const, "is-refused" as const);
-    fc.assert(
+    await fc.assert(
       fc.property(order, behaviour, fc.integer({ min: 1, max: 5 }), (order, bad, replicas) => {
         const config = { parallelism: 2, order, failureAction: "ROLLBACK_UPDATE" as const };
         const given = { replicated: { replicas }, update: config, rollback: config };
@@ -167,8 +167,8 @@ describe("reconcileService", () => {
     );
   });
 
-  it("runs global services and jobs on every matching node", () => {
-    fc.assert(
+  it("runs global services and jobs on every matching node", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 5 }), fc.nat(), (nodes, seed) => {
         const service = new ToyCluster({ global: {} }, nodes);
         service.settle(600_000, unevenly(seed));
@@ -183,8 +183,8 @@ describe("reconcileService", () => {
     );
   });
 
-  it("completes a replicated job the requested number of times, with limited concurrency", () => {
-    fc.assert(
+  it("completes a replicated job the requested number of times, with limited concurrency", async () => {
+    await fc.assert(
       fc.property(fc.nat(9), fc.integer({ min: 1, max: 4 }), fc.nat(), (total, most, seed) => {
         const cluster = new ToyCluster({
           replicatedJob: { totalCompletions: total, maxConcurrent: most },
@@ -204,8 +204,8 @@ describe("reconcileService", () => {
     );
   });
 
-  it("removes a service with all its tasks", () => {
-    fc.assert(
+  it("removes a service with all its tasks", async () => {
+    await fc.assert(
       fc.property(fc.nat(6), fc.nat(300), fc.nat(), (replicas, afterMs, seed) => {
         const cluster = new ToyCluster({ replicated: { replicas } });
         cluster.settle(afterMs, unevenly(seed));

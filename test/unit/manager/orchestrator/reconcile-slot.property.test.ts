@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Task } from "../../../../src/gen/skep/Task.ts";
 import type { Action } from "../../../../src/manager/orchestrator/actions.ts";
 import { reconcileSlot } from "../../../../src/manager/orchestrator/reconcile-slot.ts";
@@ -26,12 +26,12 @@ function essence(actions: readonly Action[]): string[] {
 }
 
 describe("reconcileSlot", () => {
-  it("plans the same actions as for the whole service, or leaves them to that", () => {
+  it("plans the same actions as for the whole service, or leaves them to that", async () => {
     let compared = 0;
     let leftToAll = 0;
     const order = fc.constantFrom("STOP_FIRST" as const, "START_FIRST" as const);
     const behaviour = fc.constantFrom("runs" as const, "fails" as const, "is-refused" as const);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 5 }), order, behaviour, fc.nat(), (...given) => {
         const [replicas, updateOrder, how, seed] = given;
         const config = { replicated: { replicas }, update: { order: updateOrder } };

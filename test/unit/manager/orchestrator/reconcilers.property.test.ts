@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { Task } from "../../../../src/gen/skep/Task.ts";
 import { enforceConstraints } from "../../../../src/manager/orchestrator/constraint-enforcer.ts";
@@ -211,9 +211,9 @@ describe("each reconciler", () => {
     { reconciler: jobScheduleReconciler, most: 1, states: aScheduledState },
   ];
   for (const { reconciler, most, states = aState } of rounds) {
-    it(`returns no more changes after its own changes (${reconciler.name})`, () => {
+    it(`returns no more changes after its own changes (${reconciler.name})`, async () => {
       let acted = 0;
-      fc.assert(
+      await fc.assert(
         fc.property(states, (state) => {
           const made = storeOf(state);
           let ids = 0;
@@ -234,15 +234,15 @@ describe("each reconciler", () => {
     });
   }
 
-  it("rebalances a service task by task until it is even", () => {
+  it("rebalances a service task by task until it is even", async () => {
     let moves = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(anUnevenState, (state) => {
         const made = storeOf(state);
         const { store } = made;
         const newId = () => "none is made";
         const counts = () => nodeIds.map((id) => store.view().tasksOfNode(id).length);
-        for (let left = state.tasks.length; decideOnce(made, rebalanceReconciler, newId) > 0; ) {
+        for (let left = state.tasks.length; decideOnce(made, rebalanceReconciler, newId) > 0;) {
           const marked = [...store.view().all("task")].filter(({ moving }) => moving);
           if (marked.length === 0) continue; // It removed the mark, so it is done.
           assert.equal(marked.length, 1);
@@ -261,8 +261,8 @@ describe("each reconciler", () => {
     assert.ok(moves >= 30, `only ${moves} moves in 60 states`);
   });
 
-  it("rejects only those tasks that do not fit", () => {
-    fc.assert(
+  it("rejects only those tasks that do not fit", async () => {
+    await fc.assert(
       fc.property(aState, (state) => {
         const { store } = storeOf(state);
         for (const node of store.view().all("node")) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { buffer as bytesOf } from "node:stream/consumers";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { ErrorCode } from "../../../../src/base/errors.ts";
 import { systemRandom } from "../../../../src/base/random.ts";
 import { encryptBackup, openBackup } from "../../../../src/manager/recovery/backup-file.ts";
@@ -23,7 +23,7 @@ describe("a backup file", () => {
   it("can be decrypted regardless of how it is split into chunks", async () => {
     const chunkLists = fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 6 });
     await fc.assert(
-      fc.asyncProperty(chunkLists, fc.integer({ min: 1, max: 97 }), async (chunks, size) => {
+      fc.property(chunkLists, fc.integer({ min: 1, max: 97 }), async (chunks, size) => {
         const file = await encrypted(key, ...chunks);
         const cut = Array.from({ length: Math.ceil(file.length / size) }, (_, at) =>
           file.subarray(at * size, (at + 1) * size),

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { InputsJson } from "../../../../src/api/wire/variables.ts";
 import type { StackModel } from "../../../../src/project/schema/stack-model.ts";
 import { noContext } from "../../../../src/project/semantics/draft.ts";
@@ -151,8 +151,8 @@ describe("imports after a deploy", () => {
   });
   const imports = fc.array(fc.tuple(text, fc.constantFrom(".env", "a.env")), { maxLength: 3 });
 
-  it("give the same values as a deploy from the checkout, or wait for one", () => {
-    fc.assert(
+  it("give the same values as a deploy from the checkout, or wait for one", async () => {
+    await fc.assert(
       fc.property(projects, imports, (drawn, files) => {
         let from = deploy(drawn).inputs;
         for (const [imported, path] of files) {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { envText, valuesIn } from "../../../../src/project/variables/env-texts.ts";
 import { layeredText } from "../../../../src/project/variables/layered-text.ts";
 import { table } from "../../../support/tables.ts";
@@ -53,8 +53,8 @@ describe("merging two env files", () => {
     position: fc.nat(),
   });
 
-  it("resolves every reference, whatever the order of the top file", () => {
-    fc.assert(
+  it("resolves every reference, whatever the order of the top file", async () => {
+    await fc.assert(
       fc.property(fc.array(variable, { maxLength: 8 }), (drawn) => {
         const variables = drawn.map((entry, index) => ({
           ...entry,
@@ -84,13 +84,13 @@ describe("merging two env files", () => {
     );
   });
 
-  it("reads the top file as if the base's values preceded it, also with cycles and forward references", () => {
+  it("reads the top file as if the base's values preceded it, also with cycles and forward references", async () => {
     const name = fc.constantFrom(..."ABCDEF");
     const line = fc
       .tuple(name, fc.nat(9), fc.array(name, { maxLength: 2 }))
       .map(([key, digit, used]) => `${key}=${digit}${used.map((other) => `\${${other}:-x}`)}\n`);
     const file = fc.array(line, { maxLength: 5 }).map((lines) => lines.join(""));
-    fc.assert(
+    await fc.assert(
       fc.property(file, file, (base, top) => {
         const merged = valuesIn(layeredText(base, top));
         const fromBase = [...merged].filter(([key]) => !valuesIn(top).has(key));

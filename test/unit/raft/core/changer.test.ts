@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { isClusterError } from "../../../../src/base/errors.ts";
 import {
   changeConfig,
@@ -134,8 +134,8 @@ describe("a random sequence of membership changes", () => {
     transition: fc.constantFrom("TRANSITION_AUTO", "TRANSITION_JOINT_EXPLICIT"),
   });
 
-  it("always lets the majorities of consecutive configurations overlap", () => {
-    fc.assert(
+  it("always lets the majorities of consecutive configurations overlap", async () => {
+    await fc.assert(
       fc.property(fc.array(anyChange, { maxLength: 12 }), (changes) => {
         let config = restoreConfig(aConfState([1, 2, 3]));
         for (const wanted of changes) {
@@ -149,8 +149,8 @@ describe("a random sequence of membership changes", () => {
     );
   });
 
-  it("has the same result as one joint change", () => {
-    fc.assert(
+  it("has the same result as one joint change", async () => {
+    await fc.assert(
       fc.property(fc.array(single, { minLength: 1, maxLength: 5 }), (changes) => {
         const start = restoreConfig(aConfState([1, 2, 3], [4]));
         let simple: MemberConfig | undefined = start;
@@ -165,8 +165,8 @@ describe("a random sequence of membership changes", () => {
     );
   });
 
-  it("never makes a member both voter and learner, and never removes the last voter", () => {
-    fc.assert(
+  it("never makes a member both voter and learner, and never removes the last voter", async () => {
+    await fc.assert(
       fc.property(fc.array(anyChange, { maxLength: 12 }), (changes) => {
         let config = restoreConfig(aConfState([1, 2, 3]));
         for (const wanted of changes) {

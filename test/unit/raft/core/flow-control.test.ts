@@ -130,7 +130,7 @@ describe("replication to followers", () => {
     const steps: number[][] = [];
     let before = leader.sent.length;
     leader.follow(2);
-    for (let index = 1; index < 31; ) {
+    for (let index = 1; index < 31;) {
       const appends = leader.sent
         .slice(steps.length === 0 ? 0 : before)
         .filter(({ type, to, entries }) => type === "MsgApp" && to === 3 && entries.length > 0);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { jointCommittedIndex, jointVoteResult } from "../../../../src/raft/core/quorum/joint.ts";
 import {
   majorityCommittedIndex,
@@ -82,9 +82,9 @@ describe("a majority", () => {
     });
   }
 
-  it("commits the same index as a simple count", () => {
+  it("commits the same index as a simple count", async () => {
     const ids = fc.uniqueArray(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 7 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         ids,
         fc.array(fc.nat(20), { minLength: 10, maxLength: 10 }),
@@ -115,10 +115,10 @@ describe("a joint majority", () => {
     assert.equal(jointVoteResult(voters, no), "lost");
   });
 
-  it("commits the same index as a simple count in both sets", () => {
+  it("commits the same index as a simple count in both sets", async () => {
     const ids = fc.uniqueArray(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 5 });
     const indexes = fc.array(fc.nat(20), { minLength: 10, maxLength: 10 });
-    fc.assert(
+    await fc.assert(
       fc.property(ids, ids, indexes, (incoming, outgoing, acked) => {
         const joint = { incoming: new Set(incoming), outgoing: new Set(outgoing) };
         const index = jointCommittedIndex(joint, (id) => acked[id]);
@@ -131,10 +131,10 @@ describe("a joint majority", () => {
     );
   });
 
-  it("commits exactly the indexes for which a vote would be won", () => {
+  it("commits exactly the indexes for which a vote would be won", async () => {
     const ids = fc.uniqueArray(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 5 });
     const indexes = fc.array(fc.nat(20), { minLength: 10, maxLength: 10 });
-    fc.assert(
+    await fc.assert(
       fc.property(ids, ids, indexes, fc.nat(21), (incoming, outgoing, acked, at) => {
         const joint = { incoming: new Set(incoming), outgoing: new Set(outgoing) };
         const votes = new Map(acked.map((index, id) => [id, index >= at]));

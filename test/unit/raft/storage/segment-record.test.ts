@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   encodeRecord,
   findLaterRecord,
@@ -20,8 +20,8 @@ const runs = fc
   );
 
 describe("the records of a segment", () => {
-  it("are read until the first invalid data", () => {
-    fc.assert(
+  it("are read until the first invalid data", async () => {
+    await fc.assert(
       fc.property(runs, bytes(100), (records, behind) => {
         const written = records.map(encodeRecord);
         const run = readRun(Buffer.concat([...written, Buffer.alloc(1), behind]));

@@ -1,5 +1,5 @@
 import { strict as assert } from "node:assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { isClusterError } from "../../../../src/base/errors.ts";
 import type { RaftMessage, RaftMessageInput } from "../../../../src/gen/skep/RaftMessage.ts";
 import { type Entry, type MessageType, makeMessage } from "../../../../src/raft/core/types.ts";
@@ -20,7 +20,7 @@ const types: readonly MessageType[] = [
 ];
 
 describe("encoded raft messages", () => {
-  it("are decoded without changes", () => {
+  it("are decoded without changes", async () => {
     const whole = fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER });
     const bytes = fc.uint8Array({ maxLength: 20 });
     const entry = fc.record({
@@ -34,7 +34,7 @@ describe("encoded raft messages", () => {
       ...{ commitTerm: whole, rejectHint: whole, reject: fc.boolean(), context: bytes },
       entries: fc.array(entry, { maxLength: 3 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...types), whole, fields, (type, to, given) => {
         const sent = makeMessage(type, to, given);
         const received = messageFromProto(codec.decode(codec.encode(messageToProto(sent))));

@@ -1,5 +1,5 @@
 import { strict as assert } from "node:assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { isClusterError } from "../../../../src/base/errors.ts";
 import type { MessageType } from "../../../../src/raft/core/types.ts";
 import type { RaftMember } from "../../../../src/raft/storage/snapshot-store.ts";
@@ -119,7 +119,7 @@ describe("the check of a message's sender", () => {
   });
 
   // Each member knows only a part of the changes. Every current member must still be able to lead the others.
-  it("accepts every member as a leader, and rejects those whose removal is known", () => {
+  it("accepts every member as a leader, and rejects those whose removal is known", async () => {
     const change = fc.record({ node: fc.integer({ min: 0, max: 5 }), isIn: fc.boolean() });
     const names = ["a", "b", "c", "d", "e", "f"];
     const runs = fc.property(
@@ -161,7 +161,7 @@ describe("the check of a message's sender", () => {
         }
       },
     );
-    fc.assert(runs, { numRuns: 300 });
+    await fc.assert(runs, { numRuns: 300 });
   });
 });
 

@@ -21,8 +21,6 @@ interface Exchange {
 const { Packet } = dns2;
 const timeoutMs = 2_000;
 const headerBytes = 12;
-/** dns2 tries to parse as many records as the header claims (decision 0010), so larger responses are discarded. */
-const recordsMax = 256;
 const usableCodes = { noError: 0, noSuchName: 3 };
 
 /**
@@ -50,18 +48,11 @@ export async function askServer(
         "DNS",
         untilAborted(exchange.answer, signal),
       );
-      const {
-        id,
-        tc: isTruncated,
-        rcode,
-        qdcount,
-        ancount,
-        nscount,
-        arcount,
-      } = Packet.Header.parse(bytes);
+      const packet = Packet.parse(bytes);
+      const { id, tc: isTruncated, rcode } = packet.header;
       if (id !== query.header.id || isTruncated) continue;
-      if (qdcount + ancount + nscount + arcount > recordsMax) return undefined;
-      return Object.values(usableCodes).includes(rcode) ? Packet.parse(bytes) : undefined;
+      const isWhole = packet.errors.every(({ recovered }) => recovered);
+      return isWhole && Object.values(usableCodes).includes(rcode) ? packet : undefined;
     } catch {
       signal.throwIfAborted();
     } finally {
@@ -92,7 +83,7 @@ function sendTcp(query: Buffer, host: string, port: number): Exchange {
   const socket = connect({ host, port });
   const answer = new Promise<Buffer>((resolve, reject) => {
     let received = Buffer.alloc(0);
-    socket.on("error", reject).on("data", (chunk) => {
+    socket.on("error", reject).on("data", (chunk: Buffer) => {
       received = Buffer.concat([received, chunk]);
       if (received.length > headerBytes && received.length >= 2 + received.readUInt16BE())
         resolve(received.subarray(2));

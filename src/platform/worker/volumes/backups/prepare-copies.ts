@@ -55,7 +55,7 @@ export async function prepareCopies(
     await updateCopied(async (member) => member);
   }
   // The loop ends, because each round must halve the changes.
-  for (let neededBeforeBytes = Infinity; ; ) {
+  for (let neededBeforeBytes = Infinity; ;) {
     const facts = await measureSpace(members, neededBeforeBytes, context);
     const plan = planSpace(facts);
     if (plan === "copy") return members;

@@ -30,7 +30,7 @@ async function* walk(
   signal.throwIfAborted();
   const thread = new CallThread<ManifestThreadMethods>(program, idleMs, heapMegabytes);
   try {
-    for (let next = thread.call(method, folder); ; ) {
+    for (let next = thread.call(method, folder); ;) {
       const text = await untilAborted(next, signal);
       if (text === undefined) return;
       // The thread prepares the next batch while this one is consumed.

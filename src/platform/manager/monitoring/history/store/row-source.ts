@@ -57,7 +57,7 @@ export async function* keyPages(
   table: TableName,
   times: TimeRange,
 ): AsyncGenerator<readonly string[]> {
-  for (let range = keyRange(times); ; ) {
+  for (let range = keyRange(times); ;) {
     const page = await source.keys(table, range);
     yield page.filter((key) => times.hasId?.(key.slice(timeDigits + 1)) ?? true);
     const last = page[pageKeys - 1];

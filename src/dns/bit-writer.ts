@@ -1,28 +1,7 @@
-// Replacements for dns2's reader and writer. The originals use one array element per bit, and the writer converts the
-// whole array after each record, which takes quadratic time.
-
-/** Reads big-endian fields of up to 32 bits. Throws a RangeError at the end of the packet. */
-export class BitReader {
-  /** In bits. */
-  offset = 0;
-  readonly #packet: Buffer;
-
-  constructor(packet: Buffer) {
-    this.#packet = packet;
-  }
-
-  read(bits: number): number {
-    let value = 0;
-    for (const end = this.offset + bits; this.offset < end; this.offset += 1) {
-      const byte = this.#packet.readUInt8(this.offset >> 3);
-      const bit = (byte >> (7 - (this.offset & 7))) & 1;
-      value = value * 2 + bit;
-    }
-    return value;
-  }
-}
-
-/** Writes big-endian fields of up to 32 bits. */
+/**
+ * Writes big-endian fields of up to 32 bits. It replaces dns2's writer, which uses one array element per bit and
+ * converts the whole array after each record, in quadratic time.
+ */
 export class BitWriter {
   #bytes = Buffer.allocUnsafe(128).fill(0);
   #bits = 0;
