@@ -63,10 +63,7 @@ async function place(store: PlacementStore, count: number): Promise<Result> {
   const deps = { store, clock: systemClock, random: systemRandom, log: silentLogger };
   const loop = new SchedulerLoop(deps);
   let placed = 0;
-  let all = () => {};
-  const done = new Promise<void>((resolve) => {
-    all = resolve;
-  });
+  const { promise: done, resolve: all } = Promise.withResolvers<void>();
   store.subscribe((events) => {
     for (const { table, object } of events)
       if (table === "task" && object.nodeId !== "") placed += 1;

@@ -16,7 +16,7 @@ const { metafile } = await build({
   splitting: true,
   minify: true,
   format: "esm",
-  target: ["chrome120", "firefox121", "safari17"],
+  target: ["chrome120", "firefox121", "safari17.4"],
   metafile: true,
   logLevel: "warning",
 });

@@ -4,7 +4,6 @@ import { getHeapSpaceStatistics } from "node:v8";
 import { returnFreedMemory } from "../../src/base/freed-memory.ts";
 import { adaptV8ToLoad, shortenMinorCollections } from "../../src/base/heap.ts";
 import { silentLogger } from "../../src/base/log.ts";
-import { optimizeLater } from "../../src/base/optimizer.ts";
 import { systemRandom } from "../../src/base/random.ts";
 import { usageIntervalMs } from "../../src/model/usage.ts";
 import { queryTimeSeries } from "../../src/platform/manager/monitoring/history/time-series/query-time-series.ts";
@@ -16,7 +15,6 @@ import { randomReadings, subjects } from "./simulated-swarm.ts";
 // As in skepd.
 shortenMinorCollections();
 adaptV8ToLoad();
-optimizeLater();
 returnFreedMemory();
 const [folder, start] = process.argv.slice(2);
 let nowMs = Number(start);

@@ -7,7 +7,7 @@ const arenaMaxParameter = -8;
 /** The initial value in glibc. It must be above 64 KiB, the size of Node's buffers for sockets and pipes. */
 const mmapThresholdBytes = 128 * 1024;
 
-/** Node 20's default. Later versions use 64 KiB. */
+/** Node's default is 64 KiB. */
 const bufferPoolBytes = 8 * 1024;
 
 /** How often RSS is checked, and how much it must have grown to trigger a trim. */

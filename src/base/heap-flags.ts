@@ -96,16 +96,15 @@ export function v8FlagsFor(state: ProcessState): readonly string[] {
 
 /**
  * Leaves out the flags that `options`, the options of Node, have set. Also leaves the compilers alone if the options
- * restrict them, or if there is no Maglev.
+ * restrict them.
  */
 export function adjustableFlags(
   flags: readonly string[],
   options: readonly string[],
-  hasMaglev: boolean,
 ): readonly string[] {
   const fixed = new Set(options.map(flagName));
   const compilerOptions = ["jitless", "lite-mode", "opt", "max-opt", "maglev"];
-  if (!hasMaglev || compilerOptions.some((name) => fixed.has(name)))
+  if (compilerOptions.some((name) => fixed.has(name)))
     for (const name of optionalCompilers) fixed.add(name);
   return flags.filter((flag) => !fixed.has(flagName(flag)));
 }

@@ -26,7 +26,6 @@ export function shortenMinorCollections(): void {
 /** Keeps V8's flags suited to the size and the load of this process (`heap-flags.ts`). */
 export function adaptV8ToLoad(keepsUnusedCode = () => false): void {
   const options = [...process.execArgv, ...(process.env["NODE_OPTIONS"] ?? "").split(/\s+/)];
-  const hasMaglev = Number.parseInt(process.versions.node, 10) >= 24;
   const liveBytes = watchLiveBytes();
   let [load, before, checks, handles] = [noLoad, readUsage(), 0, 0];
   let flags: readonly string[] = [];
@@ -48,11 +47,11 @@ export function adaptV8ToLoad(keepsUnusedCode = () => false): void {
     });
     const changed = desired.filter((flag) => !flags.includes(flag));
     if (changed.length === 0) return;
-    for (const flag of adjustableFlags(changed, options, hasMaglev)) setFlagsFromString(flag);
+    for (const flag of adjustableFlags(changed, options)) setFlagsFromString(flag);
     flags = desired;
   }
   // Otherwise code that Maglev compiles while TurboFan is off could never be optimized further.
-  if (hasMaglev) setFlagsFromString("--force-emit-interrupt-budget-checks");
+  setFlagsFromString("--force-emit-interrupt-budget-checks");
   check();
   setInterval(check, checkIntervalMs).unref();
 }

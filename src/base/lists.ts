@@ -3,21 +3,6 @@ export function byText(a: string, b: string): number {
   return a < b ? -1 : Number(a > b);
 }
 
-/** `Map.groupBy`, which Node 20 lacks. */
-export function groupBy<T, Key>(
-  items: Iterable<T>,
-  keyOf: (item: T) => Key,
-): Map<Key, [T, ...T[]]> {
-  const groups = new Map<Key, [T, ...T[]]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [item]);
-    else group.push(item);
-  }
-  return groups;
-}
-
 /** Deduplicates by key. The last item with a key wins, at the position of the first. */
 export function lastOfEach<T>(items: readonly T[], keyOf: (item: T) => string): T[] {
   return [...new Map(items.map((item) => [keyOf(item), item])).values()];

@@ -1,5 +1,4 @@
 import { join } from "node:path";
-import { anySignal } from "../base/async/any-signal.ts";
 import { type Clock, sleep } from "../base/clock.ts";
 import { ClusterError, errnoCode, errorMessage, invalidArgument } from "../base/errors.ts";
 import { newContainerId } from "../base/ids.ts";
@@ -129,7 +128,7 @@ export class NodeBuilder implements Builder {
       config.allowsBuildMetadata,
     );
     const [ended, failed] = [new AbortController(), new AbortController()];
-    const signal = anySignal(caller.signal, failed.signal, ended.signal);
+    const signal = AbortSignal.any([caller.signal, failed.signal, ended.signal]);
     let closed: Promise<void> | undefined;
     const closeNetwork = async () => {
       closed ??= this.#cleanUp(() => networks.close());

@@ -8,7 +8,6 @@ import { returnFreedMemory, useSmallBufferPools } from "../base/freed-memory.ts"
 import { adaptV8ToLoad, shortenMinorCollections } from "../base/heap.ts";
 import { protectFromOomKiller } from "../base/kernel/oom-protection.ts";
 import { skipThreadCleanupOnExit } from "../base/kernel/skip-thread-cleanup.ts";
-import { optimizeLater } from "../base/optimizer.ts";
 import { fileStepArgument, serveFileStep } from "../base/user-paths/file-step.ts";
 import { debugArgument } from "../runtime/debug/debug-containers.ts";
 import { superviseDebug } from "../runtime/debug/supervisor.ts";
@@ -90,8 +89,6 @@ function tuneRuntime(isInSwarm: () => boolean): void {
   shortenMinorCollections();
   // `swarm init` and `swarm join` run much code for the first time, and the code cache has compiled it for them.
   adaptV8ToLoad(() => !isInSwarm());
-  // V8's optimizing compiler skips functions that rarely run.
-  optimizeLater();
   // glibc's malloc returns freed memory to the kernel.
   returnFreedMemory();
   useSmallBufferPools();

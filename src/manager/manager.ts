@@ -1,4 +1,3 @@
-import { anySignal } from "../base/async/any-signal.ts";
 import { sleep } from "../base/clock.ts";
 import { defined } from "../base/defined.ts";
 import { ClusterError, isClusterError } from "../base/errors.ts";
@@ -126,7 +125,7 @@ export class Manager<Platform extends ManagerAdditions = ManagerAdditions> {
       request: SubscribeLogsRequestInput,
       signal: AbortSignal,
     ): AsyncIterable<SubscribeLogsMessage> =>
-      subscribeLogs(request, anySignal(signal, this.#stopping.signal), {
+      subscribeLogs(request, AbortSignal.any([signal, this.#stopping.signal]), {
         active: () => this.#leadership?.logBroker,
         leaderAddress: () => this.leaderAddress(),
         channels: this.#deps.channels,
@@ -234,10 +233,7 @@ export class Manager<Platform extends ManagerAdditions = ManagerAdditions> {
     });
     this.#raft = raft;
     this.platform?.start();
-    let resolveReady: () => void = () => {};
-    const ready = new Promise<void>((resolve) => {
-      resolveReady = resolve;
-    });
+    const { promise: ready, resolve: resolveReady } = Promise.withResolvers<void>();
     this.#leadership = new Leadership({
       ...this.#deps,
       nodeId,

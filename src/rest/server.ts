@@ -10,7 +10,6 @@ import {
 import type { AddressInfo } from "node:net";
 import { type Duplex, Readable } from "node:stream";
 import { linkPath, linkProtocol } from "../api/wire/link.ts";
-import { anySignal } from "../base/async/any-signal.ts";
 import type { Clock } from "../base/clock.ts";
 import { ClusterError, isClusterError } from "../base/errors.ts";
 import { listenAt } from "../base/kernel/unix-listener.ts";
@@ -164,7 +163,7 @@ export class RestServer {
       const socket = request.socket.setMaxListeners(0).once("close", onEnd);
       response.once("close", () => socket.off("close", onEnd));
     }
-    const signal = anySignal(disconnected.signal, this.#stopping.signal);
+    const signal = AbortSignal.any([disconnected.signal, this.#stopping.signal]);
     try {
       // A request that only selects the connection's user is answered here, without the app.
       const reply =
@@ -203,7 +202,7 @@ export class RestServer {
       this.#rawSockets.delete(socket);
       disconnected.abort(clientDisconnected());
     });
-    const signal = anySignal(disconnected.signal, this.#stopping.signal);
+    const signal = AbortSignal.any([disconnected.signal, this.#stopping.signal]);
     try {
       const wantsLink = request.url === linkPath && request.headers.upgrade === linkProtocol;
       const isInsideLink = this.#announcers.has(request.socket);

@@ -138,7 +138,7 @@ export class ChannelPool {
   ): UploadCall<RequestOf<S, M>, ResponseOf<S, M>> {
     options.signal?.throwIfAborted();
     const { path, requestSerialize, responseDeserialize } = methodOf(service, method);
-    const { promise, resolve, reject } = withResolvers<ResponseOf<S, M>>();
+    const { promise, resolve, reject } = Promise.withResolvers<ResponseOf<S, M>>();
     const ended = new AbortController();
     const pooled = this.#connections.connectionTo(address);
     const call = pooled.client.makeClientStreamRequest(
@@ -203,14 +203,4 @@ function cancelOn(signal: AbortSignal | undefined, call: { cancel(): void }): ()
   const onAbort = (): void => call.cancel();
   signal?.addEventListener("abort", onAbort);
   return () => signal?.removeEventListener("abort", onAbort);
-}
-
-function withResolvers<T>() {
-  let resolve: (value: T) => void = () => {};
-  let reject: (error: unknown) => void = () => {};
-  const promise = new Promise<T>((onResolve, onReject) => {
-    resolve = onResolve;
-    reject = onReject;
-  });
-  return { promise, resolve, reject };
 }

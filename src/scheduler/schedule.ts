@@ -1,4 +1,3 @@
-import { groupBy } from "../base/lists.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import { atLeast } from "../model/task-state.ts";
 import { hasNode } from "./filters/pin.ts";
@@ -30,7 +29,7 @@ export function schedule(input: {
 /** Groups the tasks that are placed together, in the order of `TaskQueue`. */
 function batchesOf(tasks: readonly Task[]): Task[][] {
   const free = tasks.filter((task) => !hasNode(task)).sort((a, b) => priorityOf(b) - priorityOf(a));
-  return [tasks.filter(hasNode), ...groupBy(free, groupKeyOf).values()];
+  return [tasks.filter(hasNode), ...Map.groupBy(free, groupKeyOf).values()];
 }
 
 /** Places tasks of one group, or tasks that are preassigned or pinned. */

@@ -176,8 +176,7 @@ export class StoreStateMachine {
   }
 }
 
-// This changes the object, which was decoded for this call. A copy with a replaced field would get its own hidden class
-// when it is frozen (V8 in Node 20), and that takes more memory than the object.
+// This changes the object, which was decoded for this call, to save a copy.
 function withMeta<O extends ObjectOf[TableName]>(object: O, meta: Meta): O {
   object.meta = meta;
   return object;

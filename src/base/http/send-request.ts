@@ -1,6 +1,5 @@
 import { request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from "node:http";
 import { request as httpsRequest, type RequestOptions } from "node:https";
-import { anySignal } from "../async/any-signal.ts";
 import { withDeadline } from "../async/deadline.ts";
 import type { Clock } from "../clock.ts";
 import { dialOptions } from "../dial-options.ts";
@@ -37,7 +36,7 @@ export async function sendRequest(
 ): Promise<TextResponse> {
   const { timeoutMs, bytesMax = 128 * 1024, ...options } = call;
   const cleanup = new AbortController();
-  const signal = call.signal ? anySignal(call.signal, cleanup.signal) : cleanup.signal;
+  const signal = call.signal ? AbortSignal.any([call.signal, cleanup.signal]) : cleanup.signal;
   const headers = { "user-agent": `skep/${skepVersion}`, ...options.headers };
   const response = open(url, { ...options, headers, signal }).then((message) =>
     read(message, bytesMax),

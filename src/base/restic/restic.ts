@@ -1,6 +1,5 @@
 import { once } from "node:events";
 import { PassThrough } from "node:stream";
-import { anySignal } from "../async/any-signal.ts";
 import { ClusterError } from "../errors.ts";
 import type { ResticAccess } from "./access.ts";
 import { type BackupRequest, backupCommand } from "./backup-command.ts";
@@ -157,7 +156,7 @@ export class Restic {
     call: CallOptions,
   ): AsyncGenerator<Buffer> {
     const ended = new AbortController();
-    const signal = anySignal(call.signal, ended.signal);
+    const signal = AbortSignal.any([call.signal, ended.signal]);
     const output = new PassThrough().setMaxListeners(0);
     let deliveredBytes = 0;
     const command = (): Command => {

@@ -2,7 +2,6 @@ import { mkdir, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { anySignal } from "../async/any-signal.ts";
 import { backoffMs } from "../async/backoff.ts";
 import { retry } from "../async/retry.ts";
 import { setStarvationAwareTimer } from "../async/starvation-aware-timer.ts";
@@ -113,7 +112,7 @@ export class Runner {
         access,
         { args, onOutput, shouldStop: (line) => isRetryingPermanentError(access.location, line) },
         lockName,
-        anySignal(signal, timeout.signal),
+        AbortSignal.any([signal, timeout.signal]),
       );
       signal.throwIfAborted();
       if (exit.code === 0) return output;
@@ -135,7 +134,7 @@ export class Runner {
     lockName = this.#newLockName(),
   ): Promise<Exit> {
     const finished = new AbortController();
-    const stop = anySignal(signal, finished.signal);
+    const stop = AbortSignal.any([signal, finished.signal]);
     const watch = this.#probeUntilUnresponsive(access, stop).catch((error) =>
       finished.abort(error),
     );

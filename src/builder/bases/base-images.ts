@@ -1,5 +1,4 @@
 import { goArchitecture } from "../../base/architectures.ts";
-import { anySignal } from "../../base/async/any-signal.ts";
 import { withDeadline } from "../../base/async/deadline.ts";
 import type { Clock } from "../../base/clock.ts";
 import {
@@ -199,7 +198,7 @@ export class BaseImages {
     if (timeout !== undefined) throw timeout;
     const auth = await login(registry);
     const finished = new AbortController();
-    const resolving = images.resolveDigest(name, auth, anySignal(signal, finished.signal));
+    const resolving = images.resolveDigest(name, auth, AbortSignal.any([signal, finished.signal]));
     try {
       return await withDeadline(clock, resolveTimeoutMs, "the registry", resolving);
     } catch (error) {

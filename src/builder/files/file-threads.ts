@@ -50,10 +50,7 @@ export class FileThreads {
     for (;;) {
       const thread = this.#free.pop();
       if (thread !== undefined) return thread;
-      let wake = (): void => {};
-      const freed = new Promise<void>((resolve) => {
-        wake = resolve;
-      });
+      const { promise: freed, resolve: wake } = Promise.withResolvers<void>();
       this.#waiting.add(wake);
       await untilAborted(freed, signal).finally(() => this.#waiting.delete(wake));
     }

@@ -4,7 +4,6 @@ import { join, relative } from "node:path";
 import { entryLine } from "../../api/syntax/project-files/archive.ts";
 import { buildFilesName } from "../../api/syntax/project-files/path-names.ts";
 import type { EntryJson } from "../../api/wire/build-session.ts";
-import { groupBy } from "../../base/lists.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { isSender, normalizedGitMode } from "../../project/checkout/checkout.ts";
 import {
@@ -155,7 +154,7 @@ export class BuildFiles {
     }
     const topmostIgnoredPath = ([path]: EntryJson) =>
       parentsOf(path).findLast((parent) => isIgnored(join(repoRoot, parent))) ?? path;
-    const groups = groupBy(ignored, topmostIgnoredPath);
+    const groups = Map.groupBy(ignored, topmostIgnoredPath);
     const bytesOf = (group: readonly EntryJson[]) =>
       group.reduce((sum, [path, , , size]) => sum + size + path.length + entryOverheadBytes, 0);
     const smallestFirst = [...groups].sort(([, a], [, b]) => bytesOf(a) - bytesOf(b));

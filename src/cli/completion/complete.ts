@@ -1,5 +1,4 @@
 import type { Argument, Command, Option } from "commander";
-import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { contextsPath, defaultContext, readContexts } from "../../client/connection/contexts.ts";
 import type { Session } from "../session.ts";
 import { type NameSource, objectNames } from "../stacks/object-names.ts";
@@ -148,7 +147,7 @@ async function valuesOf(flag: string, open: () => Session): Promise<readonly Can
 // Errors are ignored, because a completion must not print anything else.
 async function namesFrom(source: NameSource, open: () => Session): Promise<Candidate[]> {
   try {
-    return (await source(open(), timeoutSignal(1_000))).map((word) => ({ word, help: "" }));
+    return (await source(open(), AbortSignal.timeout(1_000))).map((word) => ({ word, help: "" }));
   } catch {
     return [];
   }

@@ -1,6 +1,5 @@
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { InputsJson, StoredJson } from "../../api/wire/variables.ts";
-import { groupBy } from "../../base/lists.ts";
 import { abbreviateNames } from "../../project/undo-checks/finding.ts";
 import { differingNames } from "../../project/variables/changed-inputs.ts";
 import type { EnvCommand } from "../../project/variables/edit-stored.ts";
@@ -41,7 +40,7 @@ export function editNotes(
   if (command.kind === "unset" || command.kind === "clear") {
     const names = command.kind === "unset" ? command.names : differingNames(from, to);
     const fallbacks = [
-      ...groupBy(fallbacksOf(names, { ...to, ...next }), ({ title }) => title),
+      ...Map.groupBy(fallbacksOf(names, { ...to, ...next }), ({ title }) => title),
     ].map(
       ([title, variables]) =>
         `${title} supplies ${abbreviateNames(variables.map(({ name }) => name))} again; add --from-files to remove that too`,

@@ -1,5 +1,5 @@
 import type { StoredJson, VariableJson } from "../../api/wire/variables.ts";
-import { byText, groupBy } from "../../base/lists.ts";
+import { byText } from "../../base/lists.ts";
 import type { RunningVariable } from "../../project/variables/recorded/running-variables.ts";
 import { removedNames } from "../../project/variables/stored-files.ts";
 
@@ -36,7 +36,7 @@ export function variableRows({
   const marks = new Map(
     Object.entries(stored?.Imports?.Marks ?? {}).filter(([, mark]) => mark !== "reset"),
   );
-  const usesByName = groupBy(running, ({ name }) => name);
+  const usesByName = Map.groupBy(running, ({ name }) => name);
   const names = new Set([
     ...variables.map(({ Name }) => Name),
     ...envNames,
@@ -61,7 +61,7 @@ export function variableRows({
 
 // Names the services only if they take the variable from different sources.
 function sourceText(uses: readonly RunningVariable[]): string {
-  const bySource = [...groupBy(uses, ({ sources }) => sources[0] ?? "")];
+  const bySource = [...Map.groupBy(uses, ({ sources }) => sources[0] ?? "")];
   return bySource
     .map(([source, sameSource]) => {
       const users = new Set(sameSource.map(({ name, service }) => service ?? `\${${name}}`));

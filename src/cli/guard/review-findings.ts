@@ -1,6 +1,5 @@
 import { accepts, type GuardFindingKind, isHarmful } from "../../api/syntax/findings.ts";
 import type { GuardFindingJson } from "../../api/wire/guard.ts";
-import { groupBy } from "../../base/lists.ts";
 import { acceptKey } from "../../project/schema/answers.ts";
 import type { OnUndo } from "../../project/schema/decode-objects.ts";
 import { flagsText } from "../../project/undo-checks/finding.ts";
@@ -70,7 +69,7 @@ async function chooseActions(
   { setting: ofFiles, requested = [] }: ReviewOptions,
 ): Promise<Map<GuardFindingJson, GuardAction>> {
   const actions = new Map<GuardFindingJson, GuardAction>();
-  for (const [stack, ofStack] of groupBy(findings, ({ Stack }) => Stack)) {
+  for (const [stack, ofStack] of Map.groupBy(findings, ({ Stack }) => Stack)) {
     const setting = ofFiles ?? (await fetchOnUndoSetting(session, stack));
     for (const finding of ofStack) {
       const severity = isHarmful(finding.Kind) ? "harm" : "notice";

@@ -1,5 +1,4 @@
 import type { InfoJson } from "../../api/wire/system.ts";
-import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { parseSkepVersion } from "../../base/version-skew.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
 import type { Session } from "../session.ts";
@@ -83,5 +82,5 @@ export async function readDaemon(client: ApiClient): Promise<DaemonState> {
 export function callWithTimeout<T>(
   call: (options: { signal: AbortSignal }) => Promise<T>,
 ): Promise<T> {
-  return call({ signal: timeoutSignal(requestTimeoutMs) });
+  return call({ signal: AbortSignal.timeout(requestTimeoutMs) });
 }

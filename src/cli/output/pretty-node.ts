@@ -1,6 +1,5 @@
 import type { HostJson } from "../../api/wire/metrics.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
-import { groupBy } from "../../base/lists.ts";
 import { formatMemory } from "../../base/size.ts";
 import { formatSummary, labelLines, type SummaryEntry } from "./summary.ts";
 
@@ -74,6 +73,6 @@ function managerLines(status: NodeJson["ManagerStatus"]): SummaryEntry[] {
 }
 
 function pluginLines({ Description }: NodeJson): SummaryEntry[] {
-  const byType = groupBy(Description.Engine.Plugins ?? [], ({ Type = "" }) => Type);
+  const byType = Map.groupBy(Description.Engine.Plugins ?? [], ({ Type = "" }) => Type);
   return [...byType].map(([type, plugins]) => [type, plugins.map(({ Name }) => Name).join(", ")]);
 }

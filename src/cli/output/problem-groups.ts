@@ -1,5 +1,4 @@
 import type { ProblemJson } from "../../api/wire/problem.ts";
-import { groupBy } from "../../base/lists.ts";
 
 /**
  * Groups each root cause with its consequences. A consequence whose cause is not visible to the user gets its own
@@ -8,6 +7,6 @@ import { groupBy } from "../../base/lists.ts";
 export function problemGroups(problems: readonly ProblemJson[]): ProblemJson[][] {
   const ids = new Set(problems.map(({ ID }) => ID));
   return [
-    ...groupBy(problems, ({ ID, CauseID = ID }) => (ids.has(CauseID) ? CauseID : ID)).values(),
+    ...Map.groupBy(problems, ({ ID, CauseID = ID }) => (ids.has(CauseID) ? CauseID : ID)).values(),
   ];
 }

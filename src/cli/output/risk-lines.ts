@@ -1,5 +1,4 @@
 import type { LossJson, RiskJson } from "../../api/wire/swarm-check.ts";
-import { groupBy } from "../../base/lists.ts";
 
 /** A risk labelled with its category. */
 export type RiskLine = RiskJson & { readonly Kind: string };
@@ -21,5 +20,5 @@ export function lossLines(loss: LossJson): RiskLine[] {
 
 /** Groups lines by remedy, so that each remedy is shown once. */
 export function byRemedy(lines: readonly RiskLine[]): [remedy: string, lines: RiskLine[]][] {
-  return [...groupBy(lines, ({ Remedy }) => Remedy)];
+  return [...Map.groupBy(lines, ({ Remedy }) => Remedy)];
 }

@@ -1,5 +1,4 @@
 import { type Mask, masksOf } from "../../api/syntax/variables/mask.ts";
-import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { hasReason } from "../../client/routes/api-error.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
@@ -64,7 +63,7 @@ async function tryFetchVariables(open: OpenSession, stack: string) {
   try {
     const session = open();
     isLocal = session.client.host.startsWith("unix://");
-    const signal = AbortSignal.any([session.interrupted, timeoutSignal(requestTimeoutMs)]);
+    const signal = AbortSignal.any([session.interrupted, AbortSignal.timeout(requestTimeoutMs)]);
     return { session, values: await session.client.variables.values(stack, { signal }) };
   } catch (error) {
     // No warning: a laptop without a context simply has no cluster.

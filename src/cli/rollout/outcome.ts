@@ -1,7 +1,7 @@
 import type { BlockerKind } from "../../api/syntax/reasons/kinds.ts";
 import type { OutdatedProxyJson } from "../../api/wire/route.ts";
 import type { BlockerJson } from "../../api/wire/service.ts";
-import { fewNames, groupBy } from "../../base/lists.ts";
+import { fewNames } from "../../base/lists.ts";
 
 /** How far the cluster has come with the change that a command has requested, apart from the routes. */
 export type ChangeState =
@@ -86,7 +86,7 @@ export function nextOutcome({
 
 /** One message for each group of nodes whose proxies are outdated for the same reason. */
 export function proxyMessages(proxies: readonly OutdatedProxyJson[]): string[] {
-  return [...groupBy(proxies, reasonText)].map(([reason, group]) => {
+  return [...Map.groupBy(proxies, reasonText)].map(([reason, group]) => {
     const names = fewNames(group.map(({ Hostname }) => Hostname));
     return `the proxy on ${names} does not have the current routes: ${reason}`;
   });

@@ -1,5 +1,4 @@
 import type { TaskJson } from "../../api/wire/task.ts";
-import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { frames } from "../output/logs.ts";
 import type { Session } from "../session.ts";
 import { escapeControlInLines } from "../text/escape-control.ts";
@@ -33,7 +32,7 @@ export async function buildTaskError(
 
 async function lastLines(session: Session, { ID, Spec }: TaskJson): Promise<string> {
   const query = { stdout: 1, stderr: 1, tail: linesMax };
-  const signal = AbortSignal.any([session.interrupted, timeoutSignal(logsTimeoutMs)]);
+  const signal = AbortSignal.any([session.interrupted, AbortSignal.timeout(logsTimeoutMs)]);
   const body = await session.client.tasks.logs(ID, { ...query, signal });
   let text = "";
   for await (const { data } of frames(body, Spec.ContainerSpec?.TTY === true)) {

@@ -1,7 +1,7 @@
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
-import { byText, groupBy } from "../../base/lists.ts";
+import { byText } from "../../base/lists.ts";
 import type { RequestExtras } from "../../client/routes/caller.ts";
 import { pause } from "../pause.ts";
 import { filterQuery, type Session } from "../session.ts";
@@ -22,7 +22,7 @@ export interface NodeTasks {
 
 /** Counts, per node, the tasks that may still be running. */
 export function tasksByNode(tasks: readonly TaskJson[], nodes: readonly NodeJson[]): NodeTasks[] {
-  const byNode = groupBy(tasks.filter(mayRun), ({ NodeID = "" }) => NodeID);
+  const byNode = Map.groupBy(tasks.filter(mayRun), ({ NodeID = "" }) => NodeID);
   return nodes
     .filter(({ ID }) => byNode.has(ID))
     .map(({ ID, Description, Status }) => ({

@@ -1,6 +1,5 @@
 import type { DistributionJson } from "../../api/wire/image.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
-import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { errorMessage, isClusterError } from "../../base/errors.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { withDigest } from "../../project/plan/resolve-images.ts";
@@ -39,7 +38,7 @@ export async function lookUpImage(
   headers: Readonly<Record<string, string>>,
   uses?: readonly string[],
 ): Promise<ImageLookup> {
-  const signal = AbortSignal.any([session.interrupted, timeoutSignal(lookupTimeoutMs)]);
+  const signal = AbortSignal.any([session.interrupted, AbortSignal.timeout(lookupTimeoutMs)]);
   try {
     const found = await session.client.images.resolve(image, { headers, signal, use: uses });
     if (!found.RegistryError) return { found };

@@ -1,5 +1,4 @@
 import { isTracked, type RemovedCopyJson } from "../../api/wire/cluster-volume.ts";
-import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { failedPrecondition } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
 import { hasReason, isNotFound } from "../../client/routes/api-error.ts";
@@ -75,7 +74,7 @@ export async function otherNodesHint(
   { isForced = false } = {},
 ): Promise<string | undefined> {
   try {
-    const signal = timeoutSignal(lookupMsMax);
+    const signal = AbortSignal.timeout(lookupMsMax);
     const volumes = await session.client.clusterVolumes.inspect(name, { signal });
     const self = await nodeRefOf(session, "self");
     // A volume without a node exists only as stale copies.

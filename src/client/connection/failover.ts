@@ -102,10 +102,7 @@ export class Failover {
   #startOrJoinSearch(): Search {
     if (this.#search?.ended.signal.aborted === false) return this.#search;
     const ended = new AbortController();
-    let onOpen = (_: Link): void => {};
-    const first = new Promise<Link>((resolve) => {
-      onOpen = resolve;
-    });
+    const { promise: first, resolve: onOpen } = Promise.withResolvers<Link>();
     const find = () => this.hosts.find(onOpen, ended.signal).finally(() => ended.abort());
     // Only one search may run at a time, so start after the previous one has settled.
     const found = this.#search?.found.then(find, find) ?? find();

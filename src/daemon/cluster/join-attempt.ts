@@ -1,4 +1,3 @@
-import { anySignal } from "../../base/async/any-signal.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
@@ -57,7 +56,7 @@ export class JoinAttempt {
     const settled = new AbortController();
     const onSettled = (): void => settled.abort();
     this.#done.then(onSettled, onSettled);
-    await sleep(clock, timeoutMs, anySignal(signal, settled.signal)).catch(() => {});
+    await sleep(clock, timeoutMs, AbortSignal.any([signal, settled.signal])).catch(() => {});
     if (settled.signal.aborted) return await this.#done;
     if (signal.aborted) {
       await this.abort();

@@ -1,5 +1,3 @@
-import { anySignal } from "../../base/async/any-signal.ts";
-import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import type { Clock } from "../../base/clock.ts";
 import { failedPrecondition } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
@@ -57,7 +55,7 @@ export class OutdatedManagers {
     const target = address ?? node.managerStatus?.addr;
     if (!member.isUpgraded && target && clock.monotonic() >= member.nextProbeAtMs) {
       member.nextProbeAtMs = Number.POSITIVE_INFINITY;
-      const signal = anySignal(stopping, timeoutSignal(probeTimeoutMs));
+      const signal = AbortSignal.any([stopping, AbortSignal.timeout(probeTimeoutMs)]);
       void this.#probe(target, signal).then((verdict) => {
         member.isUpgraded = verdict === "supported";
         member.nextProbeAtMs = clock.monotonic() + probePauseMs;

@@ -1,8 +1,6 @@
-import { anySignal } from "../../base/async/any-signal.ts";
 import { Backoff } from "../../base/async/backoff.ts";
 import { untilAborted } from "../../base/async/deadline.ts";
 import { retry } from "../../base/async/retry.ts";
-import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import type { Clock } from "../../base/clock.ts";
 import {
   ClusterError,
@@ -141,7 +139,7 @@ function asUnknownError(error: ClusterError): ClusterError {
 
 /** Throws FAILED_PRECONDITION for a manager that is older than the previous release. */
 async function checkManagerRelease(address: string, signal: AbortSignal): Promise<void> {
-  const limited = anySignal(signal, timeoutSignal(probeTimeoutMs));
+  const limited = AbortSignal.any([signal, AbortSignal.timeout(probeTimeoutMs)]);
   if ((await probeReleaseAnonymously(address, limited)) === "outdated")
     throw failedPrecondition(outdatedText(`the manager at ${address}`));
   signal.throwIfAborted();

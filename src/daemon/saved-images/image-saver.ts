@@ -1,4 +1,3 @@
-import { anySignal } from "../../base/async/any-signal.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
@@ -204,7 +203,7 @@ export class ImageSaver {
     const { identity, clock, log } = this.#deps;
     const peers = new ChannelPool({ identity, clock, log, serverRole: "worker" });
     const ended = new AbortController();
-    const signal = anySignal(this.#stop.signal, ended.signal);
+    const signal = AbortSignal.any([this.#stop.signal, ended.signal]);
     try {
       const address = node.description?.images?.address ?? "";
       yield* packImage(

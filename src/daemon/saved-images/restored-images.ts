@@ -1,7 +1,6 @@
 import { createReadStream } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { anySignal } from "../../base/async/any-signal.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
@@ -149,7 +148,7 @@ export class RestoredImages {
         : new ClusterError("NOT_FOUND", "it has no snapshot");
     for (const snapshot of snapshotsOfImage(listing.readable, id)) {
       const ended = new AbortController();
-      const signal = anySignal(this.#stop.signal, ended.signal);
+      const signal = AbortSignal.any([this.#stop.signal, ended.signal]);
       watchFreeSpace(folder, clock, signal).catch((error: unknown) => ended.abort(error));
       try {
         return await unpackImage(

@@ -1,4 +1,3 @@
-import { groupBy } from "../../base/lists.ts";
 import { useFilter } from "../components/filter.tsx";
 import { Empty, Page } from "../components/page.tsx";
 import { Problems } from "../components/problems.tsx";
@@ -18,7 +17,7 @@ export function NodesPage() {
   const cluster = useCluster();
   const { hosts } = useUsage();
   const { field, matches } = useFilter("Filter nodes");
-  const tasks = groupBy(currentCells(cluster), ({ task }) => task.NodeID);
+  const tasks = Map.groupBy(currentCells(cluster), ({ task }) => task.NodeID);
   const nodes = sortedByName(cluster.nodes.values(), nodeName).filter((node) =>
     matches(
       nodeName(node),

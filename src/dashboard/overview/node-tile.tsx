@@ -1,7 +1,6 @@
 import { useMemo, useRef } from "preact/hooks";
 import type { NodeMetricsJson } from "../../api/wire/metrics.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
-import { groupBy } from "../../base/lists.ts";
 import { Status } from "../components/status.tsx";
 import { href } from "../navigation/location.ts";
 import { NodeMeters } from "../nodes/node-meters.tsx";
@@ -57,7 +56,7 @@ function Tasks({ cells, dense }: Pick<Props, "cells" | "dense">) {
     { length: dense ? slotCount.current - shown.length : 0 },
     (_, index) => index,
   );
-  const groups = groupBy(shown, ({ service }) => (dense ? "" : service.Spec.Name));
+  const groups = Map.groupBy(shown, ({ service }) => (dense ? "" : service.Spec.Name));
   return (
     <div class="tile-tasks muted">
       {[...groups].map(([name, group]) => (

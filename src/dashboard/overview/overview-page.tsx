@@ -1,6 +1,5 @@
 import "./overview.css";
 import { useMemo } from "preact/hooks";
-import { groupBy } from "../../base/lists.ts";
 import { useFilter } from "../components/filter.tsx";
 import { Card, Empty, Page } from "../components/page.tsx";
 import { Problems } from "../components/problems.tsx";
@@ -29,7 +28,7 @@ export function OverviewPage() {
   const matching = cells.filter(({ name, text, task }) =>
     filter.matches(name, text, cluster.nodes.get(task.NodeID ?? "")?.Description.Hostname),
   );
-  const byNode = groupBy(matching, ({ task }) => task.NodeID ?? "");
+  const byNode = Map.groupBy(matching, ({ task }) => task.NodeID ?? "");
   const waiting = byNode.get(""); // tasks without a node
   // Sorting by role first puts "manager" before "worker".
   const nodes = sortedByName(

@@ -1,6 +1,5 @@
 import type { ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
-import { groupBy } from "../../base/lists.ts";
 import type { Cluster } from "./cluster.ts";
 import { type Health, taskHealth } from "./health.ts";
 import { sortedByName } from "./sort.ts";
@@ -17,7 +16,7 @@ export interface Cell extends Health {
 
 /** The current tasks of each slot, without task history, ordered by service and slot. */
 export function currentCells({ tasks, services, nodes }: Cluster): Cell[] {
-  const byService = groupBy(tasks.values(), (task) => task.ServiceID);
+  const byService = Map.groupBy(tasks.values(), (task) => task.ServiceID);
   return sortedByName(services.values(), ({ Spec }) => Spec.Name)
     .flatMap((service) => {
       const serviceTasks = (byService.get(service.ID) ?? [])
@@ -25,7 +24,7 @@ export function currentCells({ tasks, services, nodes }: Cluster): Cell[] {
         .filter((task) => task.JobIteration?.Index === service.JobStatus?.JobIteration.Index)
         .sort((a, b) => (a.Slot ?? 0) - (b.Slot ?? 0));
       const { Global, GlobalJob } = service.Spec.Mode;
-      const slots = groupBy(serviceTasks, (task) =>
+      const slots = Map.groupBy(serviceTasks, (task) =>
         Global || GlobalJob ? task.NodeID : task.Slot,
       );
       return [...slots.values()].flatMap((slot) => cellsOfSlot(service, slot));

@@ -17,8 +17,7 @@ export function resolveLocally(
 ): Buffer | undefined {
   const emptyResponse = (code: number) => writeError(query, code);
   if (query.opcode !== queryOpcode) return emptyResponse(responseCodes.notImplemented);
-  if ((query.edns?.version ?? 0) > 0)
-    return emptyResponse(responseCodes.badVersion);
+  if ((query.edns?.version ?? 0) > 0) return emptyResponse(responseCodes.badVersion);
   const answer = isInternetClass(query) ? answerFromZone(query, zone, rotation) : undefined;
   if (answer !== undefined) return truncate(writeAnswer(query, answer), query, bytesMax);
   // A container that is only on internal networks must not reach the outside, not even through DNS. Forwarding from

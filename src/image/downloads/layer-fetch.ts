@@ -1,5 +1,4 @@
 import { setMaxListeners } from "node:events";
-import { anySignal } from "../../base/async/any-signal.ts";
 import { ClusterError, isShortage } from "../../base/errors.ts";
 import { lastOfEach } from "../../base/lists.ts";
 import type { ContentStore } from "../content-store.ts";
@@ -102,7 +101,7 @@ export class LayerFetch {
     if (this.#closed.signal.aborted) onClose();
     this.#closed.signal.addEventListener("abort", onClose, { signal: readEnded.signal });
     try {
-      yield* partial.read(start, anySignal(signal, abandoned.signal, readEnded.signal));
+      yield* partial.read(start, AbortSignal.any([signal, abandoned.signal, readEnded.signal]));
     } finally {
       readEnded.abort();
     }

@@ -1,6 +1,5 @@
 import { accepts, everyFinding, isHarmful, wildcardOf } from "../../api/syntax/findings.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { groupBy } from "../../base/lists.ts";
 import type { GuardAnswers } from "../../gen/skep/GuardAnswers.ts";
 import type { GuardFinding } from "../../gen/skep/GuardFinding.ts";
 import type { GuardFindings } from "../../gen/skep/GuardFindings.ts";
@@ -80,7 +79,10 @@ export function reportFindings(
 }
 
 function summarize(findings: readonly GuardFinding[]): GuardFinding[] {
-  const groups = groupBy(findings, ({ name, isAnswered }) => `${wildcardOf(name)} ${isAnswered}`);
+  const groups = Map.groupBy(
+    findings,
+    ({ name, isAnswered }) => `${wildcardOf(name)} ${isAnswered}`,
+  );
   return [...groups.values()].flatMap((group) => {
     const omitted = group.slice(perPrefixMax);
     const [first] = omitted;

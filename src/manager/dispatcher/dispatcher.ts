@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from "node:util";
-import { anySignal } from "../../base/async/any-signal.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
@@ -159,7 +158,7 @@ export class Dispatcher {
     signal: AbortSignal,
   ): Promise<void> {
     const session = await this.#open(nodeId, request.description, request.address);
-    const closed = anySignal(signal, session.ended.signal);
+    const closed = AbortSignal.any([signal, session.ended.signal]);
     this.cloneDetector.trackSession(
       nodeId,
       { sessionId: session.id, address: request.address },
@@ -236,7 +235,7 @@ export class Dispatcher {
     signal: AbortSignal,
   ): Promise<void> {
     const { ended } = this.sessions.check(nodeId, sessionId);
-    await this.#feed.run(nodeId, write, anySignal(signal, ended.signal));
+    await this.#feed.run(nodeId, write, AbortSignal.any([signal, ended.signal]));
     if (ended.signal.aborted) throw ended.signal.reason;
   }
 

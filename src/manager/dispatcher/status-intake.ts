@@ -172,7 +172,6 @@ export function nextStatus(
   // A short-lived task may exit before RUNNING is reported. Use this manager's clock even then, because the timestamp
   // is compared with others from the same clock.
   const firstRunning = reported.state === "RUNNING" || reported.runningAt ? now : null;
-  // List the fields explicitly: in Node 20, a spread would give each frozen status its own V8 hidden class.
   const plain: TaskStatus = {
     timestamp: reported.timestamp,
     state: reported.state,

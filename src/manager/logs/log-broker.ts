@@ -76,10 +76,8 @@ export class LogBroker {
     const untilMs = options?.until ? timestampMs(options.until) : Infinity;
     const follow = options?.follow === true && untilMs > clock.now();
     if (selector === null) throw invalidArgument("name a service, task or node");
-    let finish: () => void = () => {};
-    const finished = new Promise<void>((resolve) => {
-      finish = resolve;
-    });
+    const { promise: finished, resolve } = Promise.withResolvers<void>();
+    const finish = (): void => resolve();
     const subscription: Subscription = {
       id: newId(random),
       request: { selector, options: options && { ...options, follow } },

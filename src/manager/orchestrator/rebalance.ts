@@ -1,4 +1,3 @@
-import { groupBy } from "../../base/lists.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
@@ -66,7 +65,7 @@ export function nextRebalanceStep(
 // Groups the tasks by node, largest group first.
 function groupsByNode(tasks: readonly Task[]): Task[][] {
   const bySlot = tasks.toSorted((a, b) => a.slot - b.slot);
-  return [...groupBy(bySlot, ({ nodeId }) => nodeId)]
+  return [...Map.groupBy(bySlot, ({ nodeId }) => nodeId)]
     .sort(([a, left], [b, right]) => right.length - left.length || (a < b ? -1 : 1))
     .map(([, group]) => group);
 }

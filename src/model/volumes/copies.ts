@@ -1,4 +1,3 @@
-import { groupBy } from "../../base/lists.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { VolumeCopy } from "../../gen/skep/VolumeCopy.ts";
 import type { VolumeInventory } from "../../gen/skep/VolumeInventory.ts";
@@ -20,7 +19,7 @@ export function inventoryOf(node: Node | undefined): VolumeInventory | undefined
 export function copiesOn(node: Node | undefined, name: string): readonly VolumeCopy[] {
   const inventory = inventoryOf(node);
   if (inventory === undefined) return [];
-  const index = indexes.get(inventory) ?? groupBy(inventory.copies, ({ name }) => name);
+  const index = indexes.get(inventory) ?? Map.groupBy(inventory.copies, ({ name }) => name);
   indexes.set(inventory, index);
   return index.get(name) ?? [];
 }

@@ -1,7 +1,6 @@
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { isIP, isIPv4, isIPv6 } from "node:net";
-import { anySignal } from "../../base/async/any-signal.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { formatHostPort, splitHostPort } from "../../base/ip.ts";
@@ -94,7 +93,7 @@ export class JoinProbes {
       if (step === steps.hello) void reply(steps.heard);
       if (step === steps.done) done.abort();
     });
-    await link.greet(rounds.leader, clock, anySignal(done.signal, stopping));
+    await link.greet(rounds.leader, clock, AbortSignal.any([done.signal, stopping]));
     await nftApply(undefined, `delete table ${table}`).catch((err: unknown) =>
       log.warn({ err }, "cannot remove the rules of a joining node's probe"),
     );

@@ -6,7 +6,7 @@ import { movedPath } from "../../api/syntax/moved-path.ts";
 import { imageLabel } from "../../api/syntax/stack-label.ts";
 import type { ProjectPlaceJson, ReleaseJson } from "../../api/wire/release.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
-import { fewNames, groupBy } from "../../base/lists.ts";
+import { fewNames } from "../../base/lists.ts";
 import type { StackModel } from "../schema/stack-model.ts";
 import { serviceSpecOf } from "../specs/stack-service.ts";
 import { withImageNames } from "./plan-builds.ts";
@@ -78,7 +78,7 @@ export function secondStackFindings(
 ): StackFinding[] {
   const { stack } = project;
   const deployed = releases.filter(({ State, Place }) => State === "deployed" && Place);
-  const current = [...groupBy(deployed, ({ Stack }) => Stack).values()].flatMap(
+  const current = [...Map.groupBy(deployed, ({ Stack }) => Stack).values()].flatMap(
     ([newest]) => newest ?? [],
   );
   const others = current.flatMap((release) => (isOfProject(release, project) ? release.Stack : []));

@@ -1,7 +1,7 @@
 import type { DryRunResponseJson, DryRunServiceJson } from "../../api/wire/dry-run.ts";
 import { isUpdatePaused } from "../../api/wire/reasons.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
-import { byText, groupBy } from "../../base/lists.ts";
+import { byText } from "../../base/lists.ts";
 import { type FieldChange, flatFields } from "./compare-specs.ts";
 import type { FileStep, ServiceStep, StackPlan } from "./plan-stack.ts";
 import { databaseLines, plannedDatabaseOf } from "./planned-database.ts";
@@ -104,7 +104,7 @@ function placementOf(service: DryRunServiceJson): string {
   const { Name, Tasks, Unplaced, Refusal, Warnings, VolumeNotes } = service;
   if (Refusal !== "") return `service ${Name} would be refused: ${Refusal}`;
   const lines = [`service ${Name}`];
-  for (const [hostname, tasks] of groupBy(Tasks, ({ Hostname }) => Hostname)) {
+  for (const [hostname, tasks] of Map.groupBy(Tasks, ({ Hostname }) => Hostname)) {
     const unchanged = tasks.filter(({ Kept }) => Kept).length;
     const fresh = tasks.length - unchanged;
     const parts = [

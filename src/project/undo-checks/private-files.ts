@@ -1,7 +1,6 @@
 import { basename, dirname, join, relative } from "node:path";
 import type { Entry } from "../../api/syntax/project-files/archive.ts";
 import type { ReleaseJson } from "../../api/wire/release.ts";
-import { groupBy } from "../../base/lists.ts";
 import { type Checkout, isOwnSource, isSoleCheckout } from "../checkout/checkout.ts";
 import { isBuildOutput, isToolLeftover } from "../checkout/generated-files.ts";
 import { isBelow, isWithin, projectRelativePath } from "../schema/project-paths.ts";
@@ -32,7 +31,7 @@ export function privateEntryFindings(
     if (path.split("/").some(isToolLeftover)) return false;
     return (isLocal || previous?.isLocal) && !checkout.isDropped(join(root, path));
   });
-  const bySource = groupBy(changed, ({ path }) => topmostIgnored(checkout, join(root, path)));
+  const bySource = Map.groupBy(changed, ({ path }) => topmostIgnored(checkout, join(root, path)));
   return [...bySource].flatMap(([source, entries]): Finding | [] => {
     if (isBuildOutput(basename(source))) return [];
     const replaced = entries

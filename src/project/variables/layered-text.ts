@@ -1,5 +1,4 @@
 import { parseDotenv } from "../../api/syntax/variables/dotenv.ts";
-import { groupBy } from "../../base/lists.ts";
 import { onlyAssignments } from "./env-texts.ts";
 
 interface Assignment {
@@ -56,7 +55,7 @@ function textOf(assignments: readonly Assignment[]): string {
 
 // The variables that `text` refers to, directly or through `definitions`.
 function namesUsedBy(text: string, definitions: readonly Assignment[]): Set<string> {
-  const definitionsByName = groupBy(definitions, ({ name }) => name);
+  const definitionsByName = Map.groupBy(definitions, ({ name }) => name);
   const used = new Set(referencesIn(text));
   // The loop also visits the names that it adds.
   for (const name of used)

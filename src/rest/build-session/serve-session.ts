@@ -1,7 +1,6 @@
 import type { Duplex } from "node:stream";
 import { buildSecretsHeader } from "../../api/wire/build.ts";
 import { sessionCalls } from "../../api/wire/build-session.ts";
-import { anySignal } from "../../base/async/any-signal.ts";
 import type { Clock } from "../../base/clock.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import {
@@ -37,7 +36,7 @@ export async function serveBuildSession(
 ): Promise<void> {
   if (socket.destroyed) return;
   const client = new ClientCalls(socket, clock);
-  const ended = anySignal(signal, client.closed);
+  const ended = AbortSignal.any([signal, client.closed]);
   // A client that reads nothing must not keep a cancelled build waiting.
   ended.addEventListener("abort", () => client.close(), { once: true });
   try {

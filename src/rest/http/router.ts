@@ -1,5 +1,4 @@
 import { assert } from "../../base/assert.ts";
-import { groupBy } from "../../base/lists.ts";
 import { badRequest } from "./http-error.ts";
 import type { Route } from "./request.ts";
 
@@ -18,7 +17,7 @@ export class Router {
 
   constructor(routes: readonly Route[]) {
     const compiled = routes.map(compile);
-    this.#routes = groupBy(compiled, ({ route }) => routeKey(route.method, route.pattern));
+    this.#routes = Map.groupBy(compiled, ({ route }) => routeKey(route.method, route.pattern));
   }
 
   /** Undefined when no route matches. */

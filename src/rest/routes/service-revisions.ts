@@ -1,6 +1,5 @@
 import type { RevisionJson } from "../../api/wire/revision.ts";
 import { must } from "../../base/assert.ts";
-import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { errorMessage, failedPrecondition } from "../../base/errors.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
@@ -95,7 +94,7 @@ export async function restorableSpec(
   const { swarmImages, images } = context.backend.node;
   if (image === service.spec?.task?.container?.image || swarmImages.has(image)) return spec;
   try {
-    const signal = timeoutSignal(registryTimeoutMs);
+    const signal = AbortSignal.timeout(registryTimeoutMs);
     await images.resolveDigest(image, parseRegistryAuth(registryAuth), signal);
     return spec;
   } catch (error) {

@@ -1,4 +1,3 @@
-import { anySignal } from "../../base/async/any-signal.ts";
 import { Backoff } from "../../base/async/backoff.ts";
 import { pollDelayMs } from "../../base/async/poll-delay.ts";
 import { slowdownOf } from "../../base/async/slowdown.ts";
@@ -212,7 +211,7 @@ export class DiscoveryLoop {
       tried.add(address);
       const timeout = new AbortController();
       const timer = clock.setTimer(contactMs * slowdownOf(clock), () => timeout.abort());
-      const signal = anySignal(this.#stop.signal, timeout.signal);
+      const signal = AbortSignal.any([this.#stop.signal, timeout.signal]);
       const contact = await this.#deps.contact(address, own, signal);
       timer.cancel();
       timeout.abort(); // removes the listener from the other signal

@@ -1,4 +1,3 @@
-import { anySignal } from "../../base/async/any-signal.ts";
 import { slowdownOf } from "../../base/async/slowdown.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import type { ControlPath } from "./tunnel.ts";
@@ -28,14 +27,11 @@ export async function findPath(
 ): Promise<ControlPath> {
   const { manager } = current;
   const done = new AbortController();
-  const signal = anySignal(stopped, done.signal);
+  const signal = AbortSignal.any([stopped, done.signal]);
   // The slowdown is a factor that lengthens the waits while this process is starved of CPU. It is normally 1.
   const delay = (ms: number) => sleep(clock, ms * slowdownOf(clock), signal).catch(() => {});
   const successes: { readonly relay: string | undefined; readonly tookMs: number }[] = [];
-  let onSuccess = (): void => {};
-  const firstSuccess = new Promise<void>((resolve) => {
-    onSuccess = resolve;
-  });
+  const { promise: firstSuccess, resolve: onSuccess } = Promise.withResolvers<void>();
   const tryPath = async (relay?: string): Promise<void> => {
     const startMs = clock.monotonic();
     if (!(await probe({ manager, relay }, signal))) return;

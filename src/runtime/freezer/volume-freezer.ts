@@ -1,4 +1,3 @@
-import { anySignal } from "../../base/async/any-signal.ts";
 import { untilAborted } from "../../base/async/deadline.ts";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import type { Clock } from "../../base/clock.ts";
@@ -120,7 +119,7 @@ export class VolumeFreezer {
     );
     const limit = new AbortController();
     const timer = clock.setTimer(limitMs, () => limit.abort(timeoutError));
-    const signal = anySignal(outer, limit.signal);
+    const signal = AbortSignal.any([outer, limit.signal]);
     const sinceMs = clock.monotonic();
     this.#frozen = { ids, sinceMs };
     let finished: Promise<void> | undefined;

@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from "node:util";
-import { anySignal } from "../../base/async/any-signal.ts";
 import { slowdownOf } from "../../base/async/slowdown.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { isClusterError } from "../../base/errors.ts";
@@ -77,7 +76,7 @@ export class DescriptionSender {
     await sleep(
       clock,
       descriptionCheckMs * slowdownOf(clock),
-      anySignal(signal, requested.signal),
+      AbortSignal.any([signal, requested.signal]),
     ).catch(() => {});
     requested.abort(); // removes the listener from the session's signal
     signal.throwIfAborted();

@@ -1,4 +1,3 @@
-import { anySignal } from "../../base/async/any-signal.ts";
 import { Backoff } from "../../base/async/backoff.ts";
 import { sleep } from "../../base/clock.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
@@ -121,7 +120,7 @@ export class DispatcherClient {
       this.#attempt = undefined;
       if (this.#nextAddress !== undefined) continue;
       this.#backoffSleep = new AbortController();
-      const signal = anySignal(this.#stop.signal, this.#backoffSleep.signal);
+      const signal = AbortSignal.any([this.#stop.signal, this.#backoffSleep.signal]);
       await sleep(clock, backoff.nextMs(), signal).catch(() => {});
       this.#backoffSleep.abort(); // removes the listener from the other signal
     }

@@ -1,4 +1,3 @@
-import { anySignal } from "../../base/async/any-signal.ts";
 import { type Clock, sleep, type Timer } from "../../base/clock.ts";
 import { defined } from "../../base/defined.ts";
 import { errorMessage } from "../../base/errors.ts";
@@ -65,7 +64,7 @@ export class Reporter {
       const ended = new AbortController();
       const wake = () => isAcked() && ended.abort();
       this.#waiters.add(wake);
-      await sleep(this.#clock, maxMs, anySignal(signal, ended.signal)).catch(() => {});
+      await sleep(this.#clock, maxMs, AbortSignal.any([signal, ended.signal])).catch(() => {});
       this.#waiters.delete(wake);
       ended.abort(); // removes the listener from the other signal
       return isAcked();

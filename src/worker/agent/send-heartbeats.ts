@@ -1,4 +1,3 @@
-import { anySignal } from "../../base/async/any-signal.ts";
 import { retry } from "../../base/async/retry.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { isClusterError } from "../../base/errors.ts";
@@ -85,7 +84,7 @@ async function streamHeartbeats(
 ): Promise<void> {
   const call = channels.upload(address, "Dispatcher", "StreamHeartbeats", { signal });
   const ended = new AbortController();
-  const stopped = anySignal(signal, ended.signal);
+  const stopped = AbortSignal.any([signal, ended.signal]);
   const send = async (): Promise<void> => {
     const period = toDuration(periodMs);
     const ticks = ticksPerPeriod(periodMs);

@@ -9,8 +9,8 @@ export type WaitCondition = "not-running" | "next-exit" | "removed";
 /** Notifies clients that wait for the exit or removal of a container, and counts those that read its output. */
 export class ExitWaiters {
   // All clients share one promise, so that a client that disconnects leaves nothing behind.
-  #exit = new Deferred();
-  readonly #removal = new Deferred();
+  #exit = Promise.withResolvers<RunState>();
+  readonly #removal = Promise.withResolvers<RunState>();
   readonly #readers = new Set<Promise<void>>();
   isRemoved = false;
 
@@ -25,7 +25,7 @@ export class ExitWaiters {
 
   notifyExit(run: RunState): void {
     const exit = this.#exit;
-    this.#exit = new Deferred();
+    this.#exit = Promise.withResolvers<RunState>();
     exit.resolve(run);
   }
 
@@ -51,11 +51,4 @@ export class ExitWaiters {
     await Promise.race([Promise.all(this.#readers), timeout]);
     done.abort();
   }
-}
-
-class Deferred {
-  resolve: (run: RunState) => void = () => {};
-  readonly promise = new Promise<RunState>((resolve) => {
-    this.resolve = resolve;
-  });
 }

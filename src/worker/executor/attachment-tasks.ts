@@ -179,10 +179,7 @@ export class AttachmentTasks implements TaskController {
   }
 
   #addPending(response: AttachNetworkResponse) {
-    let settle: () => void = () => {};
-    const settled = new Promise<void>((resolve) => {
-      settle = resolve;
-    });
+    const { promise: settled, resolve: settle } = Promise.withResolvers<void>();
     const granted = new Promise<AttachmentGrant>((resolve) => {
       const grant = ([address = "", address6]: readonly string[]) =>
         resolve({ ...response, address, ...(address6 !== undefined && { address6 }) });

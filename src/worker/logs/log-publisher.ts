@@ -1,4 +1,3 @@
-import { anySignal } from "../../base/async/any-signal.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
@@ -88,7 +87,7 @@ export class LogPublisher {
           if (message.close) continue;
           const stop = new AbortController();
           open.set(message.id, stop);
-          void this.#publish(address, message, anySignal(signal, stop.signal));
+          void this.#publish(address, message, AbortSignal.any([signal, stop.signal]));
         }
       } catch (error) {
         if (signal.aborted) break;
@@ -139,7 +138,7 @@ export class LogPublisher {
     closed: AbortSignal,
   ): Promise<undefined> {
     const done = new AbortController();
-    const signal = anySignal(closed, done.signal);
+    const signal = AbortSignal.any([closed, done.signal]);
     const { pattern = "", since, until, tail = -1 } = subscription.options ?? {};
     try {
       // A negative `tail` means all lines. A plain tail needs no search, since reading from the end is faster.

@@ -1,5 +1,4 @@
 import { addressOf } from "../../base/ip.ts";
-import { groupBy } from "../../base/lists.ts";
 import type { EndpointAssignment } from "../../gen/skep/EndpointAssignment.ts";
 import { asksForEncryption } from "../../model/networks/encrypted-network.ts";
 import { maxInnerMtu } from "../../overlay/state/underlay.ts";
@@ -64,7 +63,7 @@ export function planChecks(
       return network && !network.localSpec && (taskId !== "" || network.ingress);
     })
     .sort((a, b) => rank(a) - rank(b));
-  const localByNetwork = groupBy(
+  const localByNetwork = Map.groupBy(
     endpoints.filter(({ nodeId }) => nodeId === inputs.nodeId),
     ({ networkId }) => networkId,
   );
@@ -102,7 +101,7 @@ export function planChecks(
       })),
     });
   };
-  const endpointsByPath = groupBy(
+  const endpointsByPath = Map.groupBy(
     remote,
     (assignment) => `path/${assignment.nodeId}/${isEncrypted(assignment)}`,
   );

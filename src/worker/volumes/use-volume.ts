@@ -1,5 +1,4 @@
 import { dirname } from "node:path";
-import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { runCommand } from "../../base/command.ts";
 import { readMountTable } from "../../base/kernel/mount-table.ts";
 import { silentLogger } from "../../base/log.ts";
@@ -48,7 +47,7 @@ export async function useVolume(
   if (!needsMount(volume) || !hasRemoteMount(await readMountTable(), mountpoint)) {
     return await useInProcess(records, volume, use);
   }
-  const options = { signal: signal ?? timeoutSignal(timeoutMs), timeoutMs: Infinity };
+  const options = { signal: signal ?? AbortSignal.timeout(timeoutMs), timeoutMs: Infinity };
   try {
     // Fast path: the volume usually has files already, which `find` detects far more cheaply than a Node.js process.
     if (use.subpath === "" && fillings.length === 0) {

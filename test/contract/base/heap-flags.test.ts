@@ -82,16 +82,15 @@ describe("the flags that may be adjusted", () => {
     "--turbofan",
   ];
   const table = [
-    { options: ["", "--max-old-space-size=900"], hasMaglev: true, want: [size, growth, turbofan] },
-    { options: ["--no-optimize-for-size"], hasMaglev: true, want: [growth, turbofan] },
-    { options: ["--heap_growing_percent=9"], hasMaglev: true, want: [size, turbofan] },
-    { options: ['"--jitless"'], hasMaglev: true, want: [size, growth] },
-    { options: ["--no-opt"], hasMaglev: true, want: [size, growth] },
-    { options: [], hasMaglev: false, want: [size, growth] },
+    { options: ["", "--max-old-space-size=900"], want: [size, growth, turbofan] },
+    { options: ["--no-optimize-for-size"], want: [growth, turbofan] },
+    { options: ["--heap_growing_percent=9"], want: [size, turbofan] },
+    { options: ['"--jitless"'], want: [size, growth] },
+    { options: ["--no-opt"], want: [size, growth] },
   ];
-  for (const { options, hasMaglev, want } of table) {
-    it(`with [${options}] and ${hasMaglev ? "" : "no "}Maglev`, () =>
-      assert.deepEqual(adjustableFlags([size, growth, turbofan], options, hasMaglev), want));
+  for (const { options, want } of table) {
+    it(`with [${options}]`, () =>
+      assert.deepEqual(adjustableFlags([size, growth, turbofan], options), want));
   }
 });
 

@@ -32,7 +32,7 @@ export function missingLines(shown: readonly string[], output: string): string[]
   return shown.filter((line) => {
     const parts = plain(line)
       .split(/ ?… ?/)
-      .map((part) => part.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
+      .map((part) => RegExp.escape(part));
     const pattern = new RegExp(`^${parts.join(".*")}$`);
     return !lines.some((candidate) => pattern.test(candidate));
   });

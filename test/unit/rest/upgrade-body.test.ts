@@ -11,7 +11,7 @@ describe("the body of a request for an upgrade", () => {
   let served: Socket;
 
   beforeEach(async () => {
-    // Node 26 drops the connection if there is no listener when the body ends.
+    // Node drops the connection if there is no listener when the body ends.
     server = createServer()
       .on("upgrade", () => {})
       .listen(0, "127.0.0.1");

@@ -46,10 +46,7 @@ describe("the health of a disk", () => {
       assert.equal(await watch(disk).faultAfter(seconds), want));
 
   it("gives up a write at a stall, begins no other, and recovers", async () => {
-    let answer = (): void => {};
-    const answered = new Promise<void>((resolve) => {
-      answer = resolve;
-    });
+    const { promise: answered, resolve: answer } = Promise.withResolvers<void>();
     const { health, faultAfter } = watch({ probe: () => answered });
     await Promise.all([assert.rejects(health.runIfHealthy(never), isDiskFailure), faultAfter(30)]);
     await assert.rejects(

@@ -1,4 +1,3 @@
-import { groupBy } from "../../../base/lists.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { specOfRun } from "../../../model/runs/last-run.ts";
@@ -58,6 +57,6 @@ export function splitByIteration(
 ): { current: Task[]; actions: Action[] } {
   const iteration = jobIterationOf(service);
   const isCurrent = (task: Task) => (task.jobIteration?.index ?? 0) === iteration;
-  const groups = groupBy(tasks, isCurrent);
+  const groups = Map.groupBy(tasks, isCurrent);
   return { current: groups.get(true) ?? [], actions: removeTasks(groups.get(false) ?? []) };
 }

@@ -1,5 +1,4 @@
 import { errorMessage } from "../../../base/errors.ts";
-import { groupBy } from "../../../base/lists.ts";
 import { Budget } from "../../../base/template/budget.ts";
 import type { DryRunRequest } from "../../../gen/skep/DryRunRequest.ts";
 import type { DryRunResponse } from "../../../gen/skep/DryRunResponse.ts";
@@ -265,7 +264,7 @@ function resultOf(
       return nodeId === undefined ? [] : [toDryRunTask(task, nodeId, false)];
     }),
   ].sort((a, b) => a.slot - b.slot || (a.hostname < b.hostname ? -1 : 1));
-  const unplaced = [...groupBy(waiting, ({ id }) => reasonOf.get(id))].flatMap(
+  const unplaced = [...Map.groupBy(waiting, ({ id }) => reasonOf.get(id))].flatMap(
     ([explanation, { length: count }]) => (explanation === undefined ? [] : { count, explanation }),
   );
   return { name, tasks, unplaced, refusal, warnings: [...warnings] };

@@ -1,4 +1,3 @@
-import { anySignal } from "../../../base/async/any-signal.ts";
 import { retry } from "../../../base/async/retry.ts";
 import type { Clock } from "../../../base/clock.ts";
 import type { Failure } from "../../../gen/skep/Failure.ts";
@@ -25,7 +24,7 @@ export async function readLastLines(
 ): Promise<Lines> {
   const timeout = new AbortController();
   const timer = clock.setTimer(timeoutMs, () => timeout.abort());
-  const signal = anySignal(stopping, timeout.signal);
+  const signal = AbortSignal.any([stopping, timeout.signal]);
   try {
     const read = () => readOnce(taskId, logs, signal);
     const logLines = await retry(read, { clock, delayMs: retryMs, signal }).catch(() => undefined);

@@ -1,7 +1,6 @@
 import { findingName } from "../../../api/syntax/findings.ts";
 import { stackLabel } from "../../../api/syntax/stack-label.ts";
 import { describeStorage, overlapsAny } from "../../../api/syntax/storage-path.ts";
-import { groupBy } from "../../../base/lists.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import { taskStorageSpecOf } from "../../../model/handover/storages.ts";
 import { composeSlotOf, namesManagedVolume } from "../../../model/mounts/managed-paths.ts";
@@ -39,7 +38,7 @@ export function dataFindings(
   request: Omit<EditRequest, "stack">,
   duplicates: readonly DuplicateVolume[] = [],
 ): Finding[] {
-  return [...groupBy(request.requested, stackOfSpec)].flatMap(([stack, requested]) => {
+  return [...Map.groupBy(request.requested, stackOfSpec)].flatMap(([stack, requested]) => {
     const edit = stackEditOf(view, { ...request, stack, requested });
     return requested.flatMap((spec): Finding | [] => {
       const losses = provenLossesOf(view, edit, spec);

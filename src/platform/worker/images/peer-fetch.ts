@@ -1,5 +1,4 @@
 import { goArchitecture } from "../../../base/architectures.ts";
-import { anySignal } from "../../../base/async/any-signal.ts";
 import { withDeadline } from "../../../base/async/deadline.ts";
 import { type Clock, sleep } from "../../../base/clock.ts";
 import {
@@ -141,7 +140,7 @@ async function* readLayer(
 ): AsyncGenerator<Buffer> {
   const ended = new AbortController();
   const chunks = peers.serverStream(address, "ImageSource", "ReadLayer", request, {
-    signal: anySignal(signal, ended.signal),
+    signal: AbortSignal.any([signal, ended.signal]),
   });
   try {
     for (let waitMs = firstChunkMs; ; waitMs = idleTimeoutMs) {

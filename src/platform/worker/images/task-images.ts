@@ -1,5 +1,4 @@
 import type { Transfer } from "../../../api/syntax/pull-note.ts";
-import { timeoutSignal } from "../../../base/async/timeout-signal.ts";
 import type { Clock } from "../../../base/clock.ts";
 import {
   ClusterError,
@@ -185,7 +184,7 @@ export class TaskImages {
       });
     }
     if (!isUntrusted) return undefined;
-    const shortDeadline = AbortSignal.any([signal, timeoutSignal(lookupRetryTimeoutMs)]);
+    const shortDeadline = AbortSignal.any([signal, AbortSignal.timeout(lookupRetryTimeoutMs)]);
     return await resolve(shortDeadline, lookupRetryTimeoutMs).catch(() => undefined);
   }
 

@@ -1,6 +1,5 @@
 import { copyFile } from "node:fs/promises";
 import { join } from "node:path";
-import { timeoutSignal } from "../../../base/async/timeout-signal.ts";
 import { sleep } from "../../../base/clock.ts";
 import { errorMessage } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
@@ -56,7 +55,7 @@ export class TmpfsFiles {
   async save(task: Task, level: "debug" | "warn" = "warn"): Promise<void> {
     if (this.#inMemory(task).length === 0) return;
     try {
-      await this.#copy(task, this.#filesOf(task, timeoutSignal(saveTimeoutMs)));
+      await this.#copy(task, this.#filesOf(task, AbortSignal.timeout(saveTimeoutMs)));
     } catch (error) {
       const fields = { taskId: task.id, err: errorMessage(error) };
       this.#deps.log[level](fields, "could not save what a task has written to a file");

@@ -9,7 +9,6 @@ import {
   overwrites,
 } from "../../../api/syntax/project-files/marks.ts";
 import { must } from "../../../base/assert.ts";
-import { timeoutSignal } from "../../../base/async/timeout-signal.ts";
 import type { Clock } from "../../../base/clock.ts";
 import { defined } from "../../../base/defined.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../../base/errors.ts";
@@ -236,7 +235,12 @@ export class TaskFiles {
       for (const { name } of syncedMounts(ended)) {
         for (const { task, mount } of this.#newestUsersOf(name))
           await this.#withLockedVolume(mount, async (location) => {
-            await this.#syncIntoVolume(task, mount, location, timeoutSignal(restoreTimeoutMs));
+            await this.#syncIntoVolume(
+              task,
+              mount,
+              location,
+              AbortSignal.timeout(restoreTimeoutMs),
+            );
           });
       }
     } catch (error) {

@@ -44,10 +44,7 @@ async function build(request: RestRequest, context: RestContext): Promise<Reply>
   // The client may disconnect before the builder reads the archive. The builder's first read then fails.
   const archive = detachedBody(request).on("error", () => {});
   const sent = readBuildSource(request.headers, archive);
-  let signalFirstOutput = (): void => {};
-  const firstOutput = new Promise<void>((resolve) => {
-    signalFirstOutput = resolve;
-  });
+  const { promise: firstOutput, resolve: signalFirstOutput } = Promise.withResolvers<void>();
   const send = async (line: object | undefined): Promise<void> => {
     signalFirstOutput();
     if (line !== undefined) await writeChunk(lines, jsonLine(line));

@@ -1,6 +1,5 @@
 import { type DistributionJson, imageUsesMax } from "../../../api/wire/image.ts";
 import { normalizeArchitecture } from "../../../base/architectures.ts";
-import { timeoutSignal } from "../../../base/async/timeout-signal.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
 import { matchesConstraints, parseConstraint } from "../../../model/constraint.ts";
 import { parseRegistryAuth } from "../../../model/images/registry-auth.ts";
@@ -46,7 +45,7 @@ export async function fetchImageDetails(
   if (uses.every((use) => use.digest === digest)) return {};
   const { nodes } = await backend.cluster.listNodes({ filters: noFilters });
   const auth = parseRegistryAuth(request.headers["x-registry-auth"]);
-  const signal = AbortSignal.any([request.signal, timeoutSignal(registryTimeoutMs)]);
+  const signal = AbortSignal.any([request.signal, AbortSignal.timeout(registryTimeoutMs)]);
   const inspect = (manifestDigest: string, architecture: string) =>
     backend.node.images.inspectRemote(
       `${name.split("@")[0]}@${manifestDigest}`,

@@ -1,7 +1,6 @@
 import { withDefaultTag } from "../../../api/syntax/image-reference.ts";
 import { clientHeader } from "../../../api/wire/release.ts";
 import { resolveHeader } from "../../../api/wire/resolve-header.ts";
-import { timeoutSignal } from "../../../base/async/timeout-signal.ts";
 import { errorMessage, isClusterError } from "../../../base/errors.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
@@ -47,7 +46,7 @@ export async function pinTag(
   const login = withStoredLogin(spec, stored).task?.container?.registryAuth ?? "";
   const registryRequest = {
     headers: { "x-registry-auth": login },
-    signal: AbortSignal.any([request.signal, timeoutSignal(registryTimeoutMs)]),
+    signal: AbortSignal.any([request.signal, AbortSignal.timeout(registryTimeoutMs)]),
   };
   try {
     if (tag.isPinned && !(await isBuiltInSwarm(backend, tag))) return { spec, warnings: [] };

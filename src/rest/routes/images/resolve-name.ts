@@ -1,5 +1,4 @@
 import { withDefaultTag } from "../../../api/syntax/image-reference.ts";
-import { timeoutSignal } from "../../../base/async/timeout-signal.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../../base/errors.ts";
 import { imageKey } from "../../../model/images/image-key.ts";
 import { parseRegistryAuth } from "../../../model/images/registry-auth.ts";
@@ -64,7 +63,7 @@ async function preferRegistry(
   name: string,
   swarmImage: SwarmBuiltImage,
 ): Promise<Resolved> {
-  const signal = timeoutSignal(registryTimeoutMs);
+  const signal = AbortSignal.timeout(registryTimeoutMs);
   const found = await queryRegistry(request, backend, name, signal).catch((error: unknown) =>
     swarmImage.isPushed ? { ...swarmImage, registryError: errorMessage(error) } : swarmImage,
   );

@@ -7,7 +7,7 @@ import {
   withLabelledAddresses,
 } from "../../../api/syntax/port-addresses/address-label.ts";
 import { portName } from "../../../api/syntax/port-addresses/port-uses.ts";
-import { fewNames, groupBy } from "../../../base/lists.ts";
+import { fewNames } from "../../../base/lists.ts";
 import type { PortConfig } from "../../../gen/skep/PortConfig.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import { isBound, portUseOf } from "../../../model/networks/service-ports.ts";
@@ -85,12 +85,12 @@ function previousPortFinder(
   const both = (port: PortConfig) => `${port.publishedPort}:${target(port)}`;
   const remaining = new Set(requested.map(both));
   const gone = before.filter((port) => !remaining.has(both(port)));
-  const byBoth = groupBy(before, both);
-  const byPublished = groupBy(
+  const byBoth = Map.groupBy(before, both);
+  const byPublished = Map.groupBy(
     gone.filter(({ publishedPort }) => publishedPort !== 0),
     published,
   );
-  const byTarget = groupBy(gone.filter(isBound), target);
+  const byTarget = Map.groupBy(gone.filter(isBound), target);
   return (port) =>
     byBoth.get(both(port)) ?? byPublished.get(published(port)) ?? byTarget.get(target(port)) ?? [];
 }

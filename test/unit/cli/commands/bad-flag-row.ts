@@ -23,7 +23,7 @@ export type BadFlagTable = Readonly<Record<string, BadFlagRow>>;
 /** A row for `--flag=value`, whose error must contain `want` after the name of the flag. */
 export function bad(flag: string, value: string, want: string, by?: "daemon"): BadValue {
   const noun = by === "daemon" ? flag.slice(2).replace(/-add$/, "") : flag;
-  const escaped = `${noun}[^]*${want.replaceAll(/[.*+?^${}()|[\]\\]/g, "\\$&")}`;
+  const escaped = `${noun}[^]*${RegExp.escape(want)}`;
   const args = [flag.length > 0 ? `${flag}=${value}` : value];
   return { args, want: new RegExp(escaped), ...(by === undefined ? {} : { by }) };
 }

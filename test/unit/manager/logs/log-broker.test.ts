@@ -173,10 +173,7 @@ describe("the log broker", () => {
 
   it("waits for a reader that pauses", async () => {
     const [one, two] = [listen("node1"), listen("node2")];
-    let readOn = (): void => {};
-    const pause = new Promise<void>((resolve) => {
-      readOn = resolve;
-    });
+    const { promise: pause, resolve: readOn } = Promise.withResolvers<void>();
     const reader = subscribe(false, () => pause);
     await settle();
     const published = broker.publish("node1", messages(one.told[0]?.id, "node1", "a"));

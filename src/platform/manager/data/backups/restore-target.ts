@@ -1,5 +1,4 @@
 import { failedPrecondition } from "../../../../base/errors.ts";
-import { groupBy } from "../../../../base/lists.ts";
 import { formatBytes } from "../../../../base/size.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
@@ -105,7 +104,7 @@ function liveNodeOf(view: StoreView, { transfer, home }: Volume): Node | undefin
 /** The nodes that are not down. Those with fewer volumes come first, so that restoring a whole cluster spreads them. */
 export function bestFirst(view: StoreView): Node[] {
   const liveNodes = [...view.all("volume")].flatMap((volume) => liveNodeOf(view, volume) ?? []);
-  const homes = groupBy(liveNodes, ({ id }) => id);
+  const homes = Map.groupBy(liveNodes, ({ id }) => id);
   const count = ({ id }: Node) => homes.get(id)?.length ?? 0;
   const free = (node: Node) => unreservedBytesOf(view, node);
   return [...view.all("node")]

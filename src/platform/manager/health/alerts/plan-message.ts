@@ -1,4 +1,3 @@
-import { groupBy } from "../../../../base/lists.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { ProblemTime } from "../../../../gen/skep/ProblemTime.ts";
 import {
@@ -211,7 +210,7 @@ function improvedProblems(observations: ConditionObservations, inputs: AlertInpu
 function endedAlerts(observations: ConditionObservations, inputs: AlertInputs): Problem[] {
   const presentIds = idsOf(inputs.problems);
   const resolvedMs = ({ id }: Problem) => resolvedForMs(observations.get(id), inputs);
-  const ended = [...groupBy(inputs.told, rootIdOf)].flatMap(([rootId, group]) => {
+  const ended = [...Map.groupBy(inputs.told, rootIdOf)].flatMap(([rootId, group]) => {
     const gone = group.filter(({ id }) => !presentIds.has(id));
     const hasCauseEnded = !presentIds.has(rootId) && group.length > 1;
     const hasUnresolvedAlert = group.some((alert) => resolvedMs(alert) < 0);

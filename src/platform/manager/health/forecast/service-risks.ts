@@ -1,7 +1,7 @@
 import { serviceLabels } from "../../../../api/syntax/service-labels.ts";
 import { must } from "../../../../base/assert.ts";
 import { formatDuration } from "../../../../base/duration.ts";
-import { fewNames, groupBy } from "../../../../base/lists.ts";
+import { fewNames } from "../../../../base/lists.ts";
 import type { ImageRisk } from "../../../../gen/skep/ImageRisk.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { NodeForecast } from "../../../../gen/skep/NodeForecast.ts";
@@ -66,9 +66,9 @@ export function* serviceRisks(
 ): Generator<void, Pick<NodeForecast, "pauses" | "unplaced">> {
   const pauses: PauseRisk[] = [];
   const unplaced: UnplacedRisk[] = [];
-  for (const [id, tasks] of groupBy(loss.outcome.fates, ([{ serviceId }]) => serviceId)) {
+  for (const [id, tasks] of Map.groupBy(loss.outcome.fates, ([{ serviceId }]) => serviceId)) {
     const service = must(loss.view.get("service", id), "the task's service");
-    const stuck = [...groupBy(tasks, causeOf)].flatMap(([cause, group]) =>
+    const stuck = [...Map.groupBy(tasks, causeOf)].flatMap(([cause, group]) =>
       cause ? unplacedRisk(loss, service, cause, group) : [],
     );
     unplaced.push(...stuck);

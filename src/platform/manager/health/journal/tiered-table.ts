@@ -1,4 +1,4 @@
-import { byText, groupBy } from "../../../../base/lists.ts";
+import { byText } from "../../../../base/lists.ts";
 import type {
   HistoryTables,
   Row,
@@ -36,7 +36,9 @@ export class TieredTable {
 
   write(items: readonly TieredRow[]): void {
     const [primary, repeats] = this.#names;
-    const rowsByTable = groupBy(items, (item) => (this.#admitToPrimary(item) ? primary : repeats));
+    const rowsByTable = Map.groupBy(items, (item) =>
+      this.#admitToPrimary(item) ? primary : repeats,
+    );
     for (const [name, rows] of rowsByTable) this.#tables.write(name, rows);
   }
 

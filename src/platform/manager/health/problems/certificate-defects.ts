@@ -1,4 +1,4 @@
-import { fewNames, groupBy } from "../../../../base/lists.ts";
+import { fewNames } from "../../../../base/lists.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
@@ -18,7 +18,10 @@ export function certificateDefectProblems(view: StoreView): Problem[] {
     .map((site) => ({ ...site, stack: stackOfSpec(services.get(site.host)?.spec) }))
     .sort((a, b) => (a.host < b.host ? -1 : 1));
   return [
-    ...groupBy(sites, ({ stack, defect }) => `${stack} ${defect.kind} ${defect.secret}`).values(),
+    ...Map.groupBy(
+      sites,
+      ({ stack, defect }) => `${stack} ${defect.kind} ${defect.secret}`,
+    ).values(),
   ].map((group) => {
     const [{ host, stack, defect }] = group;
     const { cause, advice } = describeDefect(defect);

@@ -1,6 +1,5 @@
 // Alerting tracks how long conditions have held, such as "this problem is at least critical". Each condition has a key
 // in `Cluster.problem_times`.
-import { groupBy } from "../../../../base/lists.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import { levelOf, levels } from "./levels.ts";
 
@@ -61,7 +60,7 @@ export function rootIdOf({ id, causeId }: Problem): string {
 /** Groups problems by root cause. The root is first in each group. */
 export function groupsByRoot(problems: readonly Problem[]): Problem[][] {
   const rank = ({ causeId }: Problem) => Number(Boolean(causeId));
-  return [...groupBy(problems, rootIdOf).values()].map((group) =>
+  return [...Map.groupBy(problems, rootIdOf).values()].map((group) =>
     group.toSorted((a, b) => rank(a) - rank(b)),
   );
 }
@@ -76,7 +75,7 @@ export function coverageBy(
   problems: readonly Problem[],
 ): (problem: Problem) => boolean {
   const problemsById = new Map(problems.map((problem) => [problem.id, problem]));
-  const groups = groupBy(openAlerts, (alert) => rootIdOf(problemsById.get(alert.id) ?? alert));
+  const groups = Map.groupBy(openAlerts, (alert) => rootIdOf(problemsById.get(alert.id) ?? alert));
   return (problem) =>
     (groups.get(rootIdOf(problem)) ?? []).some((alert) => {
       if (levelOf(alert) < levelOf(problem)) return false;

@@ -1,4 +1,3 @@
-import { groupBy } from "../../../../base/lists.ts";
 import type { EjectionReason } from "../../../../gen/skep/EjectionReason.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import { slotNameOf } from "../../../../model/managed/hostnames.ts";
@@ -15,7 +14,7 @@ const symptoms: Readonly<Record<EjectionReason, string>> = {
 
 /** Reports services with replicas that the proxies have taken out of rotation. */
 export function ejectionProblems(view: StoreView): Problem[] {
-  const byService = groupBy([...currentEjections(view).values()], ({ task }) => task.serviceId);
+  const byService = Map.groupBy([...currentEjections(view).values()], ({ task }) => task.serviceId);
   return [...byService].flatMap(([serviceId, ejections]) => {
     const service = view.get("service", serviceId);
     if (service === undefined) return [];

@@ -1,4 +1,3 @@
-import { groupBy } from "../../../../base/lists.ts";
 import type { HostUsage } from "../../../../gen/skep/HostUsage.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
@@ -75,7 +74,7 @@ export class ReadingRound implements TallyVisitor {
 
   /** Volumes of one name on several nodes are one subject, with the sum of their sizes. */
   volumes(rows: readonly VolumeMetrics[]): void {
-    for (const [name, all] of groupBy(rows, (row) => row.name)) {
+    for (const [name, all] of Map.groupBy(rows, (row) => row.name)) {
       const stack = all.find((metrics) => metrics.stack)?.stack ?? "";
       const services = [...new Set(all.flatMap((metrics) => metrics.services))];
       this.#add(

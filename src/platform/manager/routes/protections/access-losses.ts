@@ -6,7 +6,7 @@ import {
   turnsOff,
 } from "../../../../api/syntax/routes/protections.ts";
 import { routeName } from "../../../../api/syntax/routes/route-text.ts";
-import { groupBy, lastOfEach } from "../../../../base/lists.ts";
+import { lastOfEach } from "../../../../base/lists.ts";
 import { type Address, type Site, type Sites, siteFinder, wildcardOf } from "./sites-in-effect.ts";
 
 /** An address that loses its login, its whole allow list or its whole deny list. */
@@ -55,7 +55,7 @@ export function accessLosses(earlier: Sites, later: Sites): AccessLoss[] {
 /** Those of all routes. A host with a route of its own also leaves the paths of its wildcard. */
 function addressesOf(earlier: Sites, later: Sites): Address[] {
   const routes = [...earlier.values(), ...later.values()].map(({ route }) => route);
-  const byHost = groupBy([...earlier.values()], ({ route }) => route.host);
+  const byHost = Map.groupBy([...earlier.values()], ({ route }) => route.host);
   const newHosts = new Set(routes.flatMap(({ host }) => (byHost.has(host) ? [] : host)));
   const ofWildcards = [...newHosts].flatMap((host) =>
     (byHost.get(wildcardOf(host)) ?? []).map(({ route }) => ({ host, path: route.path })),

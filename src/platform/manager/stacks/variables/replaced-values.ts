@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { valueDigest } from "../../../../api/syntax/variables/digest.ts";
 import { isRedacted } from "../../../../api/syntax/variables/redacted.ts";
-import { groupBy } from "../../../../base/lists.ts";
 import type { Imports } from "../../../../gen/skep/Imports.ts";
 
 /** Above this number, the values that were replaced first are forgotten. */
@@ -56,7 +55,7 @@ function digestsInEffect({ variables, imports }: StoredState): Map<string, Set<s
     linesOf(false),
     linesOf(true),
     variables.map(({ name, value }): [string, string] => [name, value]),
-  ].flatMap((entries) => [...groupBy(entries, ([name]) => name)]);
+  ].flatMap((entries) => [...Map.groupBy(entries, ([name]) => name)]);
   return new Map([
     ...Object.entries(imports.marks)
       .filter(([, mark]) => mark === "removed")

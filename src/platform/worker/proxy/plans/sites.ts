@@ -1,5 +1,4 @@
 import { addressOf } from "../../../../base/ip.ts";
-import { groupBy } from "../../../../base/lists.ts";
 import type { EndpointAssignment } from "../../../../gen/skep/EndpointAssignment.ts";
 import type { RouteAssignment } from "../../../../gen/skep/RouteAssignment.ts";
 import { unmaskRoute } from "../../../../model/routes/route-mask.ts";
@@ -44,7 +43,7 @@ export function planSites(set: Pick<UsableSet, "route" | "endpoint" | "silent">)
   const serving = [...set.endpoint.values()].filter(
     (assignment) => assignment.routed && assignment.serving,
   );
-  const tasks = groupBy(serving, ({ serviceId }) => serviceId);
+  const tasks = Map.groupBy(serving, ({ serviceId }) => serviceId);
   const backends = new Map<string, Backend>();
   const routes = rankRoutes(set.route.values()).flatMap(({ route, service, shadowedBy }) => {
     if (shadowedBy !== undefined) return [];

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Clock } from "../../../../base/clock.ts";
-import { groupBy } from "../../../../base/lists.ts";
 import type { Logger } from "../../../../base/log.ts";
 import type { EjectedTask } from "../../../../gen/skep/EjectedTask.ts";
 import type { EjectionPolicy } from "../../../../gen/skep/EjectionPolicy.ts";
@@ -53,7 +52,7 @@ export class Ejector {
     const backends = new Map<string, BackendState>();
     const commands: string[] = [];
     const serverRows = rows.filter(({ taskId }) => taskId !== undefined);
-    for (const [name, servers] of groupBy(serverRows, (row) => row.backend)) {
+    for (const [name, servers] of Map.groupBy(serverRows, (row) => row.backend)) {
       const backend = proxy.backendOf(name);
       if (backend === undefined) continue;
       const { key, serviceId, isSticky } = backend;

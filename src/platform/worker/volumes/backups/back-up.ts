@@ -1,5 +1,4 @@
 import { statfs } from "node:fs/promises";
-import { anySignal } from "../../../../base/async/any-signal.ts";
 import { ClusterError } from "../../../../base/errors.ts";
 import type { Logger } from "../../../../base/log.ts";
 import type { Restic } from "../../../../base/restic/restic.ts";
@@ -59,7 +58,7 @@ async function attemptWithinSpace(
   const { root } = deps.copies;
   const reserveBytes = backupReserveOf(await statfs(root));
   const stop = new AbortController();
-  const signal = anySignal(job.signal, stop.signal);
+  const signal = AbortSignal.any([job.signal, stop.signal]);
   const awaitTurn: BackupJob["awaitTurn"] = async (size) => {
     const hasWaited = await job.awaitTurn(size);
     watchFreeSpace(root, deps.clock, signal, reserveBytes).catch((error) => stop.abort(error));

@@ -1,6 +1,5 @@
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
-import { anySignal } from "../../../../base/async/any-signal.ts";
 import { renameDurably } from "../../../../base/atomic-file.ts";
 import { type Clock, sleep } from "../../../../base/clock.ts";
 import { tryCommand } from "../../../../base/command.ts";
@@ -85,7 +84,9 @@ export async function restoreSnapshot(
   }
   const restored = join(workFolder, dataEntry);
   const ended = new AbortController();
-  showProgress(request, neededBytes, clock, anySignal(signal, ended.signal)).catch(() => {});
+  showProgress(request, neededBytes, clock, AbortSignal.any([signal, ended.signal])).catch(
+    () => {},
+  );
   // Otherwise every restored file would inherit the default ACL of the node's volumes folder.
   removeXattr(workFolder, defaultAcl);
   let xattrLoss: string | undefined;

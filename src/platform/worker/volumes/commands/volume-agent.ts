@@ -5,7 +5,6 @@ import { pollDelayMs } from "../../../../base/async/poll-delay.ts";
 import { type Clock, sleep } from "../../../../base/clock.ts";
 import { defined } from "../../../../base/defined.ts";
 import { errorMessage } from "../../../../base/errors.ts";
-import { groupBy } from "../../../../base/lists.ts";
 import type { Logger } from "../../../../base/log.ts";
 import type { VolumeCopy } from "../../../../gen/skep/VolumeCopy.ts";
 import type { VolumeInventory } from "../../../../gen/skep/VolumeInventory.ts";
@@ -115,7 +114,7 @@ export class VolumeAgent {
       (command) => !(command.homeElsewhere && isNoopVolumeCommand(command)),
     );
     this.#commands = commands;
-    this.#commandsByName = groupBy(commands, ({ name }) => name);
+    this.#commandsByName = Map.groupBy(commands, ({ name }) => name);
     void this.#deps.volumes.homes.update(all);
     // Skip backups of stale copies, which the leader may have requested before it learned that they are stale.
     const valid = commands.map((command) =>

@@ -2,7 +2,6 @@ import { existsSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
-import { anySignal } from "../../../../base/async/any-signal.ts";
 import { type Clock, sleep } from "../../../../base/clock.ts";
 import { ClusterError, failedPrecondition } from "../../../../base/errors.ts";
 import { readBootId } from "../../../../base/kernel/boot-id.ts";
@@ -116,7 +115,7 @@ async function runStep(
   options.signal.throwIfAborted();
   await checkFreeSpace(to, reserveBytes);
   const stop = new AbortController();
-  const signal = anySignal(options.signal, stop.signal);
+  const signal = AbortSignal.any([options.signal, stop.signal]);
   const messages = new RsyncErrors();
   const onMessage = (line: string) => {
     if (!consumeLine(line)) messages.add(line);

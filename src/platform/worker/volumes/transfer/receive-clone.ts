@@ -1,4 +1,3 @@
-import { anySignal } from "../../../../base/async/any-signal.ts";
 import type { TransferStage } from "../../../../gen/skep/TransferStage.ts";
 import type { IncomingCopy } from "./incoming-copy.ts";
 import { type ReceiveMoveDeps, receiveMove } from "./receive-move.ts";
@@ -15,8 +14,10 @@ export async function receiveClone(incoming: IncomingCopy, deps: ReceiveMoveDeps
       () => converged.abort(),
       deps,
     );
-  await runStage("STAGE_COPYING", anySignal(incoming.signal, converged.signal)).catch((error) => {
-    if (!converged.signal.aborted) throw error;
-  });
+  await runStage("STAGE_COPYING", AbortSignal.any([incoming.signal, converged.signal])).catch(
+    (error) => {
+      if (!converged.signal.aborted) throw error;
+    },
+  );
   await runStage("STAGE_FINAL", incoming.signal);
 }

@@ -1,5 +1,4 @@
 import { mkdir } from "node:fs/promises";
-import { anySignal } from "../../../../base/async/any-signal.ts";
 import { runCommand } from "../../../../base/command.ts";
 import { ClusterError } from "../../../../base/errors.ts";
 import type { Logger } from "../../../../base/log.ts";
@@ -21,7 +20,7 @@ export async function receiveSnapshot(
   await runCommand("find", findArgs, { timeoutMs: clearTimeoutMs });
   await checkFreeSpace(folder);
   const stop = new AbortController();
-  const signal = anySignal(incoming.signal, stop.signal);
+  const signal = AbortSignal.any([incoming.signal, stop.signal]);
   watchFreeSpace(folder, deps.clock, signal).catch((error: unknown) => stop.abort(error));
   try {
     const images = obtainImages(receive, signal, deps).catch((error: unknown) => stop.abort(error));

@@ -1,4 +1,3 @@
-import { anySignal } from "../../../../base/async/any-signal.ts";
 import { withDeadline } from "../../../../base/async/deadline.ts";
 import type { Clock } from "../../../../base/clock.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../../../base/errors.ts";
@@ -56,7 +55,7 @@ export function remoteSender(source: RemoteSource, deps: RemoteSenderDeps): Send
       try {
         await streamFromSource(
           source,
-          { ...request, signal: anySignal(request.signal, ended.signal) },
+          { ...request, signal: AbortSignal.any([request.signal, ended.signal]) },
           deps,
         );
       } catch (cause) {
@@ -76,7 +75,7 @@ export async function* remoteManifest(
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
   const ended = new AbortController();
-  const options = { signal: anySignal(signal, ended.signal) };
+  const options = { signal: AbortSignal.any([signal, ended.signal]) };
   const request = {
     ...transfer,
     callId: newId(random),

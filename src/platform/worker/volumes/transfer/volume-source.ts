@@ -1,6 +1,5 @@
 import { PassThrough } from "node:stream";
 import { must } from "../../../../base/assert.ts";
-import { anySignal } from "../../../../base/async/any-signal.ts";
 import { untilAborted } from "../../../../base/async/deadline.ts";
 import { type Clock, sleep } from "../../../../base/clock.ts";
 import { ClusterError, errorMessage, failedPrecondition } from "../../../../base/errors.ts";
@@ -107,7 +106,7 @@ export class VolumeSource {
         command.copyId,
         call,
         stream,
-        anySignal(context.signal, call.stop.signal),
+        AbortSignal.any([context.signal, call.stop.signal]),
       );
     } catch (error) {
       if (!context.signal.aborted) throw error;
@@ -176,7 +175,7 @@ export class VolumeSource {
     while (isLast && !agent.isQuiesced(copyId)) {
       this.#requireCopy(copyId);
       const waited = new AbortController();
-      const either = anySignal(signal, waited.signal);
+      const either = AbortSignal.any([signal, waited.signal]);
       await Promise.race([
         agent.waitUntil(() => agent.isQuiesced(copyId), either),
         sleep(this.#clock, keepaliveMs, either),

@@ -1,6 +1,5 @@
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import { anySignal } from "../../../../base/async/any-signal.ts";
 import { ClusterError, errorMessage } from "../../../../base/errors.ts";
 import { failedFor } from "../../../../base/restic/failure.ts";
 import type { VerifyReport } from "../../../../gen/skep/VerifyReport.ts";
@@ -100,7 +99,7 @@ export class Verifications implements VolumePart {
     const folder = join(workFolder, "restored");
     await mkdir(workFolder, { mode: 0o700 });
     const restored = new AbortController();
-    const signal = anySignal(stop, restored.signal);
+    const signal = AbortSignal.any([stop, restored.signal]);
     watchFreeSpace(workFolder, this.#deps.clock, signal).catch((error: unknown) =>
       restored.abort(error),
     );

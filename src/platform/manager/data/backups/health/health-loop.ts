@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from "node:util";
-import { anySignal } from "../../../../../base/async/any-signal.ts";
 import { sleep } from "../../../../../base/clock.ts";
 import { errorMessage } from "../../../../../base/errors.ts";
 import { clockAheadMs } from "../../../../../model/agreed-time.ts";
@@ -92,7 +91,7 @@ export class HealthLoop {
     work: (job: HealthJob) => Promise<void>,
   ): Promise<void> {
     const cancel = new AbortController();
-    const signal = anySignal(this.#stop.signal, cancel.signal);
+    const signal = AbortSignal.any([this.#stop.signal, cancel.signal]);
     const watch = async (): Promise<void> => {
       while (isDeepStrictEqual(this.#access(), access))
         await sleep(this.#deps.clock, tickMs, signal);

@@ -4,7 +4,6 @@ import type { Clock } from "../../../../../base/clock.ts";
 import { collectGarbage } from "../../../../../base/collect-garbage.ts";
 import type { DiskSpace } from "../../../../../base/disk-space.ts";
 import { ClusterError } from "../../../../../base/errors.ts";
-import { groupBy } from "../../../../../base/lists.ts";
 import type { Logger } from "../../../../../base/log.ts";
 import type { HistoryRow } from "../../../../../gen/skep/HistoryRow.ts";
 import type { HistorySegment } from "../../../../../gen/skep/HistorySegment.ts";
@@ -86,7 +85,7 @@ export class DiskRows implements RowSource {
   async get(table: TableName, keys: readonly string[]): Promise<HistoryRow[]> {
     await this.#allSegments();
     const rows: HistoryRow[] = [];
-    for (const [startMs, segmentKeys] of groupBy(keys, (key) => segmentStartMs(table, key))) {
+    for (const [startMs, segmentKeys] of Map.groupBy(keys, (key) => segmentStartMs(table, key))) {
       const segment = this.#find(table, startMs);
       if (segment)
         rows.push(...((await this.#withSegment(segment, () => segment.get(segmentKeys))) ?? []));
@@ -102,7 +101,7 @@ export class DiskRows implements RowSource {
     }
     for (const table of tableNames) {
       const tableRows = rows.filter((row) => row.table === table);
-      for (const [startMs, segmentRows] of groupBy(tableRows, ({ key }) =>
+      for (const [startMs, segmentRows] of Map.groupBy(tableRows, ({ key }) =>
         segmentStartMs(table, key),
       )) {
         await this.#queue.run(() =>
