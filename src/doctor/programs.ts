@@ -58,7 +58,6 @@ export const hostPrograms: readonly HostProgram[] = [
     'Containers with --init or "init: true" do not start.',
   ),
   ...optional("haproxy", ["haproxy"], "This node cannot serve routes."),
-  ...optional("zstd", ["zstd"], "Images and archives in zstd format cannot be unpacked."),
   ...optional("xz-utils", ["xz"], "Archives in xz format cannot be unpacked."),
   ...optional("bzip2", ["bzip2"], "Archives in bzip2 format cannot be unpacked."),
   ...optional("git", ["git"], "Builds cannot fetch Git repositories."),

@@ -1,13 +1,17 @@
-import { createGunzip } from "node:zlib";
+import type { Transform } from "node:stream";
+import { createGunzip, createZstdDecompress } from "node:zlib";
 import { ClusterError } from "../../base/errors.ts";
 import { notFoundExitCode, spawn } from "../../base/spawn.ts";
 import { streamChunkBytes, withPeriodicGc } from "../../base/young-garbage.ts";
 
-/** The formats that Node 20's zlib lacks, by the name of their program, with the Debian package that has it. */
-const packages = { zstd: "zstd", xz: "xz-utils", bzip2: "bzip2" } as const;
+/** The formats that Node's zlib lacks, by the name of their program, with the Debian package that has it. */
+const packages = { xz: "xz-utils", bzip2: "bzip2" } as const;
 type Program = keyof typeof packages;
 
-export type Compression = "none" | "gzip" | Program;
+export type Compression = "none" | "gzip" | "zstd" | Program;
+
+/** Large input and output buffers let zlib keep working in its thread while the consumer is busy. */
+const zlibOptions = { chunkSize: streamChunkBytes, highWaterMark: 2 ** 20 };
 
 /** The number of bytes that `detectCompression` needs. */
 export const magicBytes = 10;
@@ -37,7 +41,8 @@ export async function* decompress(
   if (head.length === 0) return;
   const compression = detectCompression(head);
   if (compression === "none") yield* whole;
-  else if (compression === "gzip") yield* gunzip(whole);
+  else if (compression === "gzip") yield* decompressIn(createGunzip(zlibOptions), whole);
+  else if (compression === "zstd") yield* decompressIn(createZstdDecompress(zlibOptions), whole);
   else yield* decompressWith(compression, whole);
 }
 
@@ -68,10 +73,10 @@ async function* chain(
   }
 }
 
-async function* gunzip(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, void> {
-  // Large input and output buffers let zlib keep working in its thread while the consumer is busy.
-  const options = { chunkSize: streamChunkBytes, highWaterMark: 2 ** 20 };
-  const unzip = createGunzip(options);
+async function* decompressIn(
+  unzip: Transform,
+  source: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array, void, void> {
   const feeding = feed(source, unzip);
   try {
     yield* withPeriodicGc<Uint8Array>(unzip);

@@ -99,7 +99,6 @@ describe("node add and node upgrade, from the npm package on a laptop without Li
     const unpack = `tar -xzf "$(npm pack --silent --ignore-scripts ${projectRoot})"`;
     await runCommand("sh", ["-ec", unpack], { cwd: laptop.stateDir, timeoutMs: waitMs });
     symlinkSync(process.execPath, home("bin/node"));
-    symlinkSync("/usr/bin/zstd", home("bin/zstd"));
     writeFileSync(home("mac.cjs"), asMac);
     const NODE_OPTIONS = `--require=${home("mac.cjs")}`;
     const HOME = laptop.stateDir;

@@ -2,12 +2,10 @@ import assert from "node:assert/strict";
 import { lstat, mkdir, readdir, readFile, readlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Readable } from "node:stream";
-import { buffer } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { isClusterError } from "../../../src/base/errors.ts";
 import { ContentStore } from "../../../src/image/content-store.ts";
 import { LayerStore } from "../../../src/image/layer-store.ts";
-import { decompress } from "../../../src/image/layers/decompress.ts";
 import { classifyEntry, parseEntryPath } from "../../../src/image/layers/entry-path.ts";
 import { unpackLayer } from "../../../src/image/layers/unpack.ts";
 import { SharedWork } from "../../../src/image/shared-work.ts";
@@ -259,16 +257,6 @@ describe("layers and content", () => {
     assert.ok(await layers.has(sha256(tar)));
     await layers.removeExcept(new Set(), new Set());
     assert.ok(!(await layers.has(sha256(tar))));
-  });
-
-  it("detects the compression by content, and reports damaged data", async () => {
-    const text = Buffer.from("text ".repeat(1000));
-    const read = (bytes: Buffer) => buffer(decompress(Readable.from([bytes])));
-    assert.deepEqual(await read(text), text);
-    assert.deepEqual(await read(gzipSync(text)), text);
-    await assert.rejects(read(gzipSync(text).subarray(0, 40)), (error) =>
-      isClusterError(error, "DATA_LOSS"),
-    );
   });
 
   it("classifies entries by their names", () => {

@@ -1,9 +1,7 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { posix } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { promisify } from "node:util";
-import { gzip } from "node:zlib";
+import { constants, zstdCompress } from "node:zlib";
 import tar from "tar-stream";
 
 /** The contents of files by their paths. A path that ends with a slash is an empty folder. */
@@ -13,8 +11,8 @@ export type Files = ReadonlyMap<string, Buffer>;
 export async function debArchive(control: Files, data: Files, time: Date): Promise<Buffer> {
   const members: readonly (readonly [string, Buffer])[] = [
     ["debian-binary", Buffer.from("2.0\n")],
-    await compress("control.tar", await tarArchive(control, time)),
-    await compress("data.tar", await tarArchive(data, time)),
+    ["control.tar.zst", await compress(await tarArchive(control, time))],
+    ["data.tar.zst", await compress(await tarArchive(data, time))],
   ];
   const seconds = Math.floor(time.getTime() / 1000);
   const parts = members.flatMap(([name, bytes]) => {
@@ -54,13 +52,7 @@ function modeOf(bytes: Buffer): number {
   return start.startsWith("#!") || start === "\x7fELF" ? 0o755 : 0o644;
 }
 
-// Uses the `zstd` program, which is faster and compresses better, and falls back to gzip. Node 20 has no built-in
-// Zstandard.
-async function compress(name: string, bytes: Buffer): Promise<readonly [string, Buffer]> {
-  const zstd = spawn("zstd", ["-9", "-T0", "-c"], { stdio: ["pipe", "pipe", "ignore"] });
-  zstd.stdin.on("error", () => {}).end(bytes);
-  const ended = Promise.all([buffer(zstd.stdout), once(zstd, "close")]);
-  const [output, [code] = []] = await ended.catch(() => []);
-  if (output !== undefined && code === 0) return [`${name}.zst`, output];
-  return [`${name}.gz`, await promisify(gzip)(bytes)];
+function compress(bytes: Buffer): Promise<Buffer> {
+  const params = { [constants.ZSTD_c_compressionLevel]: 9, [constants.ZSTD_c_checksumFlag]: 1 };
+  return promisify(zstdCompress)(bytes, { params, chunkSize: 2 ** 20 });
 }
