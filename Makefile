@@ -4,6 +4,9 @@
 .NOTPARALLEL:
 # Tests pass their environment to compose files, which may have a variable of this name.
 unexport PART
+# Has a Node only if the host's is too old.
+own_bin = $(CURDIR)/node_modules/.cache/skep/bin
+export PATH := $(own_bin):$(PATH)
 
 ## Lists the targets.
 help:
@@ -232,7 +235,8 @@ site-packages: node
 machine:
 	@scripts/check-machine
 
-# Reports a missing or outdated Node before anything is installed.
+# Reports a missing Node before anything is installed, and gives the checkout its own if the host's is too old.
 node:
 	@command -v node >/dev/null || { echo "Skep needs Node and npm to be built; this host has no node" >&2; exit 1; }
-	@node bin/check-node.cjs
+	@node bin/check-node.cjs 2>/dev/null || \
+	  { rm -f "$(own_bin)/node" && env node scripts/link-node.mjs "$(own_bin)" && scripts/install-deps node; }

@@ -10,7 +10,6 @@ function isOlder(version, than) {
 
 if (isOlder(present, wanted)) {
   console.error("Skep needs Node " + wanted + " or later, this is " + present + ".");
-  console.error("Skep's Debian package brings its own Node. To build or run it from source, install a newer one, for example with");
-  console.error("  npm install --global node-linux-" + process.arch + "@24");
+  console.error("Install a newer one from https://nodejs.org/en/download, or Skep's Debian package, which brings its own.");
   process.exit(1);
 }

@@ -1,5 +1,5 @@
 import { writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import type { ServiceJson } from "../src/api/wire/service.ts";
 import { must } from "../src/base/assert.ts";
 import {
@@ -284,6 +284,9 @@ async function clientContainer(): Promise<TaskContainer> {
 function explainKeep(): void {
   const socket = must(cluster.daemons[1], "a manager").socket;
   step("the cluster stays up");
+  // `make` has installed this Node, because the host's is too old for bin/skep.
+  if (process.execPath.includes("/node_modules/.cache/"))
+    say(`first:   export PATH="${dirname(process.execPath)}:$PATH"`);
   say(`skep:    bin/skep -H unix://${socket} node ls`);
   say(`console: bin/skep -H unix://${socket} dashboard`);
   say(`docker:  docker -H unix://${socket} service ls`);

@@ -10,7 +10,7 @@ import { manPages } from "../dist/scripts/manual/man-pages.js";
 import { previousVersion } from "../dist/src/base/version.js";
 import { billOfMaterials } from "./licences.mjs";
 import { copyLevel, koffiPackage, processors } from "./native-parts.mjs";
-import { nodeIntegrity, nodeVersion } from "./shipped-node.mjs";
+import { nodePackage, nodeVersion } from "./shipped-node.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const folder = join(root, "dist/skep/package");
@@ -25,8 +25,7 @@ await addManual();
 function addDownloads() {
   const downloads = {};
   for (const cpu of processors) {
-    const node = { name: `node-linux-${cpu}`, version: nodeVersion, integrity: nodeIntegrity[cpu] };
-    downloads[cpu] = { node, koffi: koffiPackage(cpu) };
+    downloads[cpu] = { node: nodePackage(cpu), koffi: koffiPackage(cpu) };
     copyLevel(cpu, join(root, "dist/skep/native"));
   }
   put("downloads.json", JSON.stringify(downloads, null, 2));

@@ -52,7 +52,7 @@ export function koffiPackage(processor) {
 }
 
 /** Downloads an npm package that node_modules does not have, and returns its folder, which is cached. */
-function fetchPackage({ name, version, integrity }) {
+export function fetchPackage({ name, version, integrity }) {
   const folder = join(modules, ".cache/skep", `${name.replace("/", "+")}-${version}`);
   if (existsSync(folder)) return folder;
   const temporary = `${folder}.${process.pid}`;

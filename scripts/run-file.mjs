@@ -39,7 +39,7 @@ async function run() {
   return status ?? 1;
 }
 
-// Node 20's recursive fs.watch loses a file that an editor saves by renaming, so this polls.
+// Polling also sees a file that an editor saves by renaming.
 async function runAfterEachEdit() {
   for (;;) {
     const seenMs = lastEditMs();

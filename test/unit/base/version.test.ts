@@ -49,7 +49,7 @@ describe("a Node that is too old", () => {
       assert.equal(status, isRefused ? 1 : 0);
       if (isRefused) {
         assert.match(stderr, new RegExp(`needs Node 26\\.15 or later, this is ${version}`));
-        assert.match(stderr, /npm install/);
+        assert.match(stderr, /Install a newer one/);
       }
     });
   }
