@@ -1,12 +1,4 @@
-import {
-  existsSync,
-  mkdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runCommand, tryCommand } from "../../../src/base/command.ts";
 import { previousVersion } from "../../../src/base/version.ts";
@@ -35,25 +27,30 @@ export const previousScriptFile = join(releasedFolder, releases[previousRelease]
 
 /**
  * The folder with a build of a released version, for `TestDaemon.build`. It is made from this repository's history,
- * with today's npm packages, and kept in the cache of the tests.
+ * with the npm packages of its own lock file, and kept in the cache of the tests.
  */
 export async function releasedBuild(version: keyof typeof releases): Promise<string> {
   const commit = releases[version];
   // Each version is a kind of its own, so that the cache never removes a build that another test is running.
-  const built = await cachedFolder(`skep-${version}`, [commit, process.arch], async (folder) => {
-    const archive = join(folder, "sources.tar");
-    const found = await tryCommand("git", ["-C", projectRoot, "archive", "-o", archive, commit]);
-    if (found.exitCode !== 0) {
-      throw new Error(`commit ${commit} is missing; run "git fetch --unshallow": ${found.stderr}`);
-    }
-    await runCommand("tar", ["-C", folder, "-xf", archive]);
-    rmSync(archive);
-    linkPackages(folder);
-    compileOnlyProduct(join(folder, "tsconfig.json"));
-    await runCommand("npm", ["--prefix", folder, "run", "build"], { timeoutMs: 600_000 });
-  });
-  linkPackages(built);
-  return built;
+  return await cachedFolder(
+    `skep-${version}`,
+    [commit, process.arch, "own packages"],
+    async (folder) => {
+      const archive = join(folder, "sources.tar");
+      const found = await tryCommand("git", ["-C", projectRoot, "archive", "-o", archive, commit]);
+      if (found.exitCode !== 0) {
+        throw new Error(
+          `commit ${commit} is missing; run "git fetch --unshallow": ${found.stderr}`,
+        );
+      }
+      await runCommand("tar", ["-C", folder, "-xf", archive]);
+      rmSync(archive);
+      const options = { env: npmEnvironment(), timeoutMs: 600_000 };
+      await runCommand(join(projectRoot, "scripts/install-packages"), [folder], options);
+      compileOnlyProduct(join(folder, "tsconfig.json"));
+      await runCommand("npm", ["--prefix", folder, "run", "build"], options);
+    },
+  );
 }
 
 /** The Debian package of a released version, as its own script makes it, but without manual pages. */
@@ -76,12 +73,4 @@ function compileOnlyProduct(file: string): void {
   const config = JSON.parse(readFileSync(file, "utf8"));
   const compilerOptions = { ...config.compilerOptions, noCheck: true };
   writeFileSync(file, JSON.stringify({ ...config, compilerOptions, include: ["src", "scripts"] }));
-}
-
-// The source tree that made the build may be gone.
-function linkPackages(folder: string): void {
-  const link = join(folder, "node_modules");
-  if (existsSync(link)) return;
-  rmSync(link, { force: true });
-  symlinkSync(join(projectRoot, "node_modules"), link);
 }
