@@ -15,13 +15,9 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
-    strategy:
-      fail-fast: false
-      matrix:
-        node: [20, 24, 26]
     # The tests need Debian's packages, namespaces, cgroups, and a /tmp that is no overlay.
     container:
-      image: node:${{ matrix.node }}-bookworm
+      image: node:26-bookworm
       options: --init --privileged --cgroupns=host --volume /tmp --volume /lib/modules:/lib/modules:ro
     steps:
       - uses: actions/checkout@v5
@@ -63,7 +59,7 @@ jobs:
           - app
           - host
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --init --privileged --cgroupns=host --volume /tmp --volume /dev:/dev --volume /lib/modules:/lib/modules:ro
     steps:
       - uses: actions/checkout@v5
@@ -76,7 +72,7 @@ jobs:
   audit:
     runs-on: ubuntu-24.04
     timeout-minutes: 10
-    container: node:24-bookworm
+    container: node:26-bookworm
     steps:
       - uses: actions/checkout@v5
         with:
@@ -88,7 +84,7 @@ jobs:
     if: github.ref_type == 'tag'
     runs-on: ubuntu-24.04
     timeout-minutes: 20
-    container: node:24-bookworm
+    container: node:26-bookworm
     steps:
       - uses: actions/checkout@v5
         with:

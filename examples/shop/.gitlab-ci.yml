@@ -1,6 +1,6 @@
 # main goes to production, and each merge request gets a preview. README.md says how to set it up.
 default:
-  image: node:24-bookworm
+  image: node:26-bookworm
 
 variables:
   COPY: shop-pr-$CI_MERGE_REQUEST_IID

@@ -47,7 +47,7 @@ export function isQuery(packet: Buffer): boolean {
 }
 
 /**
- * Checks the counts, lengths and pointers that dns2 would trust. The result is undefined unless the packet is a
+ * Checks the counts, lengths and pointers before dns2 decodes them. The result is undefined unless the packet is a
  * well-formed query with one question.
  */
 export function checkQuery(packet: Buffer): QuerySections | undefined {

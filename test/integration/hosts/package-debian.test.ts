@@ -47,6 +47,7 @@ describe("the Debian package", function () {
     for (const name of [
       "runc",
       "conmon",
+      "libatomic1",
       "nftables",
       "iproute2",
       "util-linux",
@@ -76,9 +77,9 @@ describe("the Debian package", function () {
     assert.equal(stdout, "skepd.service");
   });
 
-  it("has Node 24, on which the CLI runs without a warning", async () => {
+  it("has Node 26, on which the CLI runs without a warning", async () => {
     const node = join(unpacked, "usr/lib/skep/node");
-    assert.match((await runCommand(node, ["--version"])).stdout, /^v24\./);
+    assert.match((await runCommand(node, ["--version"])).stdout, /^v26\./);
     const cli = await runCommand(node, [join(unpacked, "usr/lib/skep/bin/skep.cjs"), "--help"]);
     assert.match(cli.stdout, /Manage services/);
     assert.equal(cli.stderr, "");

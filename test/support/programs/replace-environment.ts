@@ -1,6 +1,6 @@
 /**
  * Gives this process exactly these variables, and returns the function that brings the former ones back. An assignment
- * to `process.env` would not reach the child processes of Node 24.24.
+ * to `process.env` would not reach the child processes.
  */
 export function replaceEnvironment(wanted: NodeJS.ProcessEnv): () => void {
   const [former, next] = [{ ...process.env }, { ...wanted }];

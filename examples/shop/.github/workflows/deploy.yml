@@ -30,6 +30,9 @@ jobs:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 50 # lets Skep refuse a late job's older commit
+      - uses: actions/setup-node@v6
+        with:
+          node-version: ^26.15.0
       - run: sh ci-setup
         env:
           SKEP_SSH_KEY: ${{ secrets.SKEP_PRODUCTION_KEY }}
@@ -46,6 +49,9 @@ jobs:
       url: https://shop-pr-${{ github.event.number }}.preview.example.com
     steps:
       - uses: actions/checkout@v5
+      - uses: actions/setup-node@v6
+        with:
+          node-version: ^26.15.0
       - run: sh ci-setup
         env:
           SKEP_SSH_KEY: ${{ secrets.SKEP_PREVIEW_KEY }}
@@ -60,6 +66,9 @@ jobs:
       - uses: actions/checkout@v5
         with:
           ref: main
+      - uses: actions/setup-node@v6
+        with:
+          node-version: ^26.15.0
       - run: sh ci-setup
         env:
           SKEP_SSH_KEY: ${{ secrets.SKEP_PREVIEW_KEY }}
