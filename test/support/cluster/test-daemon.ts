@@ -156,6 +156,8 @@ export class TestDaemon {
 
   #skepd(): { file: string; args: string[] } {
     const { stateDir, cgroup, name } = this.host;
+    // The build of a released version has one.
+    const ownNode = join(this.build, "node");
     return {
       // A separate host name makes nodes distinguishable.
       file: "unshare",
@@ -166,7 +168,7 @@ export class TestDaemon {
         // Never the account or the sshd of this machine; `startUserSshd` fills this folder.
         `hostname "$0"; export SKEP_SSH_HOME=${stateDir}/sshd/home PATH="${stateDir}/sshd/bin:$PATH"; exec "$@"`,
         name.replace(/^.*-/, ""),
-        process.execPath,
+        existsSync(ownNode) ? ownNode : process.execPath,
         join(this.build, this.entry),
         "-H",
         `unix://${this.socket}`,

@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { linkSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runCommand, tryCommand } from "../../../src/base/command.ts";
 import { previousVersion } from "../../../src/base/version.ts";
@@ -19,6 +19,9 @@ export const releases = {
   "0.8.0": "296f984fa",
 } as const;
 
+/** The Node in the Debian packages of 0.3.0 to 0.8.0. On Node 26, `exec` hangs in a daemon before 0.6.0. */
+const releasedNodeVersion = "24.24.0";
+
 /** The only release that may run beside this version. */
 export const previousRelease = previousVersion;
 
@@ -34,7 +37,7 @@ export async function releasedBuild(version: keyof typeof releases): Promise<str
   // Each version is a kind of its own, so that the cache never removes a build that another test is running.
   return await cachedFolder(
     `skep-${version}`,
-    [commit, process.arch, "own packages"],
+    [commit, process.arch, releasedNodeVersion],
     async (folder) => {
       const archive = join(folder, "sources.tar");
       const found = await tryCommand("git", ["-C", projectRoot, "archive", "-o", archive, commit]);
@@ -47,6 +50,7 @@ export async function releasedBuild(version: keyof typeof releases): Promise<str
       rmSync(archive);
       const options = { env: npmEnvironment(), timeoutMs: 600_000 };
       await runCommand(join(projectRoot, "scripts/install-packages"), [folder], options);
+      linkSync(await releasedNode(), join(folder, "node"));
       compileOnlyProduct(join(folder, "tsconfig.json"));
       await runCommand("npm", ["--prefix", folder, "run", "build"], options);
     },
@@ -66,6 +70,21 @@ export async function releasedPackage(version: keyof typeof releases): Promise<s
     renameSync(join(build, name), join(draft, name));
   });
   return join(folder, name);
+}
+
+async function releasedNode(): Promise<string> {
+  const name = `node-linux-${process.arch}`;
+  const folder = await cachedFolder("released-node", [name, releasedNodeVersion], async (draft) => {
+    const args = [
+      "--prefix",
+      draft,
+      "install",
+      "--ignore-scripts",
+      `${name}@${releasedNodeVersion}`,
+    ];
+    await runCommand("npm", args, { env: npmEnvironment(), timeoutMs: 600_000 });
+  });
+  return join(folder, "node_modules", name, "bin/node");
 }
 
 // Checking types and compiling the tests would take most of the build's time.
