@@ -5,6 +5,7 @@ import { Socket } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 import dns2 from "dns2";
 import { socketInNamespace } from "../../../src/base/kernel/namespace-socket.ts";
+import { setSocketOption } from "../../../src/base/kernel/socket-options.ts";
 import { withLength } from "../../../src/dns/wire.ts";
 
 const { Packet } = dns2;
@@ -68,6 +69,8 @@ export async function withLookups(
 
 async function askByUdp(fd: number, query: Buffer, signal: AbortSignal): Promise<Buffer> {
   const socket = createSocket("udp4").bind({ fd });
+  // libuv has just turned this on. Two lookups could then get the same port, and one of them no answer.
+  setSocketOption(fd, "SO_REUSEADDR", 0);
   socket.connect(53, "127.0.0.11", () => socket.send(query));
   const [answer] = await once(socket, "message", { signal }).finally(() => socket.close());
   return answer;
