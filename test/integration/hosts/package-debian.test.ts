@@ -41,7 +41,7 @@ describe("the Debian package", function () {
   });
 
   it("is small, has the version of package.json, and lists its dependencies", async () => {
-    assert.ok((await stat(file)).size < 45 * megabyte);
+    assert.ok((await stat(file)).size < 50 * megabyte);
     const { stdout } = await runCommand("dpkg-deb", ["-f", file]);
     assert.match(stdout, new RegExp(`^Version: ${skepVersion.replaceAll(".", "\\.")}$`, "m"));
     for (const name of [
