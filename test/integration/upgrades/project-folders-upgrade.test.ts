@@ -53,7 +53,9 @@ describe("the folders of projects in a cluster that comes from 0.3.0", function 
   // Effect of compose: x-skep-mounts
   it("takes a database into a volume when it is asked to, and only once", async () => {
     old.write({ "compose.yaml": compose("./data:/data", "./data: import") });
-    await old.skep(deploy);
+    // The checkout's folder may be older than the one on the node.
+    await assert.rejects(old.skep(deploy), /--accept data:app/);
+    await old.skep(`${deploy} --accept data:app`);
     assert.equal(await inside("cat /data/PG_VERSION; printf 18 > /data/PG_VERSION"), "17");
     old.write({ "data/PG_VERSION": "16" });
     assert.match(await old.skep(deploy), /No changes/);
