@@ -1,4 +1,4 @@
-import { Command } from "commander";
+import { Command, type ErrorOptions } from "commander";
 import { parseBoolean } from "../project/values/values.ts";
 
 /**
@@ -12,6 +12,15 @@ export class CliCommand extends Command {
 
   override parseOptions(argv: string[]): ReturnType<Command["parseOptions"]> {
     return super.parseOptions(normalizeBooleanFlags(argv, flagNamesOf(this)));
+  }
+
+  /** Leaves out commander's list of the arguments, since a surplus one is often a key or a part of a password. */
+  override error(message: string, options?: ErrorOptions): never {
+    const listsArguments = options?.code === "commander.excessArguments";
+    return super.error(
+      listsArguments ? message.replace(/(?<=but got \d+):.*/s, ".") : message,
+      options,
+    );
   }
 }
 

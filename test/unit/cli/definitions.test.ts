@@ -124,6 +124,12 @@ describe("the exit code of skep", () => {
     { line: "swarm nonsense", exitCode: 1, want: /unknown command 'nonsense'/ },
     { line: "service create", exitCode: 1, want: /missing required argument 'image'/ },
     { line: "service ls more", exitCode: 1, want: /too many arguments/ },
+    { line: "swarm unlock SWMKEY-1-key", exitCode: 1, want: /too many arguments.* but got 1\.$/m },
+    {
+      line: "secret create db - password",
+      exitCode: 1,
+      want: /too many arguments.* but got 3\.$/m,
+    },
     { line: "swarm join 10.0.0.1:2377", exitCode: 1, want: /required option '--token <token>'/ },
     { line: "service create --replica 2 x", exitCode: 125, want: /Did you mean --replicas\?/ },
     { line: "node ls --qiet", exitCode: 125, want: /Did you mean --quiet\?/ },
