@@ -12,6 +12,8 @@ export type Compression = "none" | "gzip" | "zstd" | Program;
 
 /** Large input and output buffers let zlib keep working in its thread while the consumer is busy. */
 const zlibOptions = { chunkSize: streamChunkBytes, highWaterMark: 2 ** 20 };
+/** Node would take a frame with a damaged header for the end of the data. */
+const zstdOptions = { ...zlibOptions, rejectGarbageAfterEnd: true };
 
 /** The number of bytes that `detectCompression` needs. */
 export const magicBytes = 10;
@@ -42,7 +44,7 @@ export async function* decompress(
   const compression = detectCompression(head);
   if (compression === "none") yield* whole;
   else if (compression === "gzip") yield* decompressIn(createGunzip(zlibOptions), whole);
-  else if (compression === "zstd") yield* decompressIn(createZstdDecompress(zlibOptions), whole);
+  else if (compression === "zstd") yield* decompressIn(createZstdDecompress(zstdOptions), whole);
   else yield* decompressWith(compression, whole);
 }
 
