@@ -214,7 +214,7 @@ export class DiscoveryLoop {
       const signal = AbortSignal.any([this.#stop.signal, timeout.signal]);
       const contact = await this.#deps.contact(address, own, signal);
       timer.cancel();
-      timeout.abort(); // removes the listener from the other signal
+      timeout.abort(); // lets the combined signal be collected
       if (contact === undefined) return;
       contacts.push(contact);
       await Promise.all(differing(contact.announcement?.managers ?? [], own.managers).map(visit));

@@ -78,7 +78,7 @@ export class DescriptionSender {
       descriptionCheckMs * slowdownOf(clock),
       AbortSignal.any([signal, requested.signal]),
     ).catch(() => {});
-    requested.abort(); // removes the listener from the session's signal
+    requested.abort(); // lets the combined signal be collected
     signal.throwIfAborted();
     this.#isCheckRequested = false;
   }

@@ -122,7 +122,7 @@ export class DispatcherClient {
       this.#backoffSleep = new AbortController();
       const signal = AbortSignal.any([this.#stop.signal, this.#backoffSleep.signal]);
       await sleep(clock, backoff.nextMs(), signal).catch(() => {});
-      this.#backoffSleep.abort(); // removes the listener from the other signal
+      this.#backoffSleep.abort(); // lets the combined signal be collected
     }
   }
 

@@ -66,7 +66,7 @@ export class Reporter {
       this.#waiters.add(wake);
       await sleep(this.#clock, maxMs, AbortSignal.any([signal, ended.signal])).catch(() => {});
       this.#waiters.delete(wake);
-      ended.abort(); // removes the listener from the other signal
+      ended.abort(); // lets the combined signal be collected
       return isAcked();
     };
   }
