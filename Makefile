@@ -5,7 +5,7 @@
 # Tests pass their environment to compose files, which may have a variable of this name.
 unexport PART
 # Has a Node only if the host's is too old.
-own_bin = $(CURDIR)/node_modules/.cache/skep/bin
+own_bin = $(CURDIR)/.node/bin
 export PATH := $(own_bin):$(PATH)
 
 ## Lists the targets.
@@ -239,4 +239,4 @@ machine:
 node:
 	@command -v node >/dev/null || { echo "Skep needs Node and npm to be built; this host has no node" >&2; exit 1; }
 	@node bin/check-node.cjs 2>/dev/null || \
-	  { rm -f "$(own_bin)/node" && env node scripts/link-node.mjs "$(own_bin)" && scripts/install-deps node; }
+	  { rm -f "$(own_bin)/node" && env node scripts/install-node.mjs "$(own_bin)" && scripts/install-deps node; }

@@ -285,7 +285,7 @@ function explainKeep(): void {
   const socket = must(cluster.daemons[1], "a manager").socket;
   step("the cluster stays up");
   // `make` has installed this Node, because the host's is too old for bin/skep.
-  if (process.execPath.includes("/node_modules/.cache/"))
+  if (process.execPath.endsWith("/.node/bin/node"))
     say(`first:   export PATH="${dirname(process.execPath)}:$PATH"`);
   say(`skep:    bin/skep -H unix://${socket} node ls`);
   say(`console: bin/skep -H unix://${socket} dashboard`);

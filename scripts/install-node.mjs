@@ -1,7 +1,7 @@
-// Downloads the Node of the Debian package, and links it into a folder. This file runs on the host's older Node.
-// Usage: link-node.mjs FOLDER
-import { mkdirSync, symlinkSync } from "node:fs";
-import { join, relative } from "node:path";
+// Downloads the Node of the Debian package, and copies it into a folder. This file runs on the host's older Node.
+// Usage: install-node.mjs FOLDER
+import { copyFileSync, mkdirSync } from "node:fs";
+import { join } from "node:path";
 import { fetchPackage } from "./native-parts.mjs";
 import { nodePackage } from "./shipped-node.mjs";
 
@@ -13,4 +13,5 @@ if (process.platform !== "linux" || wanted.integrity === undefined) await import
 console.log(`installing Node ${wanted.version} for make; the host keeps its Node ${process.versions.node}`);
 const program = join(fetchPackage(wanted), "bin/node");
 mkdirSync(folder, { recursive: true });
-symlinkSync(relative(folder, program), join(folder, "node"));
+// A link would break when `npm ci` empties node_modules.
+copyFileSync(program, join(folder, "node"));
