@@ -1,4 +1,4 @@
-import { register } from "node:module";
+import { registerHooks } from "node:module";
 import { parseArgs } from "node:util";
 import { must } from "../../../src/base/assert.ts";
 import { Play } from "../../support/changes/play.ts";
@@ -10,11 +10,12 @@ import { drawOutage } from "./outages/scenario.ts";
 import { examples } from "./partial/examples.ts";
 import { drawPartialScenario } from "./partial/scenario.ts";
 import { drawRotations } from "./rotations/scenario.ts";
+import { resolve } from "./stand-ins/hooks.ts";
 
 // Runs seeds, and prints each failure with the commands of its shortest form.
 
 Error.stackTraceLimit = 0;
-register("./stand-ins/hooks.js", import.meta.url);
+registerHooks({ resolve });
 const { SimGround } = await import("./ground.ts");
 const { AnswersPlay } = await import("./answers/play.ts");
 const { IncidentPlay } = await import("./incidents/play.ts");

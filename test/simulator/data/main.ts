@@ -1,5 +1,6 @@
 import { readlinkSync } from "node:fs";
-import { register } from "node:module";
+import { registerHooks } from "node:module";
+import { resolve } from "./stand-ins/hooks.ts";
 
 // The README of this folder says how to run it.
 
@@ -10,6 +11,6 @@ if (
   throw new Error("start this program with `unshare --mount`, so that its mounts end with it");
 // Most errors are expected here, and collecting their stack traces would take much of the time.
 Error.stackTraceLimit = 0;
-register("./stand-ins/hooks.js", import.meta.url);
+registerHooks({ resolve });
 const { runSeeds } = await import("./seeds.ts");
 process.exit((await runSeeds()) ? 0 : 1);

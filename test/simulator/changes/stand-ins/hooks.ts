@@ -1,4 +1,4 @@
-import type { ResolveHook } from "node:module";
+import type { ResolveHookSync } from "node:module";
 import { replacing } from "../../data/stand-ins/hooks.ts";
 
 /** The product's modules that would take real time, by the ends of their names. */
@@ -12,4 +12,4 @@ const standIns = {
   "/src/project/checkout/git-ignored.js": "./git.js",
 };
 
-export const resolve: ResolveHook = replacing(standIns, import.meta.url);
+export const resolve: ResolveHookSync = replacing(standIns, import.meta.url);

@@ -1,4 +1,4 @@
-import type { ResolveHook } from "node:module";
+import type { ResolveHookSync } from "node:module";
 
 /** The product's modules that would take real time or need real hosts, by the ends of their names. */
 const standIns = {
@@ -18,9 +18,9 @@ const product = new URL("../../../../src/", import.meta.url).href;
 export const resolve = replacing(standIns, import.meta.url);
 
 /** A hook that gives the product these files, relative to `base`, in place of its modules. */
-export function replacing(files: Readonly<Record<string, string>>, base: string): ResolveHook {
-  return async (specifier, context, next) => {
-    const found = await next(specifier, context);
+export function replacing(files: Readonly<Record<string, string>>, base: string): ResolveHookSync {
+  return (specifier, context, next) => {
+    const found = next(specifier, context);
     const [, file] = Object.entries(files).find(([end]) => found.url.endsWith(end)) ?? [];
     if (file === undefined || !context.parentURL?.startsWith(product)) return found;
     return { url: new URL(file, base).href, shortCircuit: true };
