@@ -239,4 +239,5 @@ machine:
 node:
 	@command -v node >/dev/null || { echo "Skep needs Node and npm to be built; this host has no node" >&2; exit 1; }
 	@node bin/check-node.cjs 2>/dev/null || \
-	  { rm -f "$(own_bin)/node" && env node scripts/install-node.mjs "$(own_bin)" && scripts/install-deps node; }
+	  { rm -f "$(own_bin)/node" && env node scripts/install-node.mjs "$(own_bin)"; }
+	@node --version >/dev/null 2>&1 || scripts/install-deps node
