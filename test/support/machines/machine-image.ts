@@ -28,7 +28,7 @@ const addSource = `set -e
 mkdir -p "$1/srv/packages/partial"
 cd "$1/srv/packages"
 APT_CONFIG=$MMDEBSTRAP_APT_CONFIG apt-get install -y --download-only -o Dir::Cache::archives="$PWD" \\
-  runc conmon conntrack tini haproxy wireguard-tools rsync
+  runc conmon conntrack tini haproxy wireguard-tools rsync libatomic1
 for file in *.deb; do
   name=$(dpkg-deb -f "$file" Package).deb
   mv "$file" "$name"
