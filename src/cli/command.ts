@@ -1,26 +1,18 @@
-import { Command, type ErrorOptions } from "commander";
+import type { Command } from "commander";
+import { RedactingCommand } from "../base/redacting-command.ts";
 import { parseBoolean } from "../project/values/values.ts";
 
 /**
  * A command that accepts `--flag=true` and `--flag=false` like docker. Commander itself accepts no values for boolean
  * flags.
  */
-export class CliCommand extends Command {
+export class CliCommand extends RedactingCommand {
   override createCommand(name?: string): CliCommand {
     return new CliCommand(name);
   }
 
   override parseOptions(argv: string[]): ReturnType<Command["parseOptions"]> {
     return super.parseOptions(normalizeBooleanFlags(argv, flagNamesOf(this)));
-  }
-
-  /** Leaves out commander's list of the arguments, since a surplus one is often a key or a part of a password. */
-  override error(message: string, options?: ErrorOptions): never {
-    const listsArguments = options?.code === "commander.excessArguments";
-    return super.error(
-      listsArguments ? message.replace(/(?<=but got \d+):.*/s, ".") : message,
-      options,
-    );
   }
 }
 

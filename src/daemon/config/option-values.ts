@@ -1,10 +1,11 @@
 import { readFileSync } from "node:fs";
-import { Command, Option } from "commander";
+import { Option } from "commander";
 import { type DaemonOption, daemonOptions, keysOf } from "../../api/fields/daemon-options.ts";
 import { decodeText } from "../../base/decode-text.ts";
 import { errnoCode, errorMessage, invalidArgument } from "../../base/errors.ts";
 import { withoutCredentials } from "../../base/http/choose-proxy.ts";
 import { isObject } from "../../base/json-field.ts";
+import { RedactingCommand } from "../../base/redacting-command.ts";
 import { skepVersion } from "../../base/version.ts";
 import { badOption, duplicateOptionsError } from "./option-checks.ts";
 import { spreadProxies } from "./registry-options.ts";
@@ -59,7 +60,7 @@ export function isEnabled(values: ReadonlyMap<string, RawValue>, name: string): 
 }
 
 function parseFlags(argv: readonly string[], repeated: Set<string>): Map<string, RawValue> {
-  const command = new Command("skepd")
+  const command = new RedactingCommand("skepd")
     .description("The Skep daemon: cluster node and Docker Engine API server")
     .version(`skepd ${skepVersion}`, "-v, --version", "show the version and exit")
     .allowExcessArguments(false)

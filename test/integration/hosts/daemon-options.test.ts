@@ -14,7 +14,7 @@ import { join } from "node:path";
 import type { NetworkJson } from "../../../src/api/wire/network.ts";
 import type { NodeJson } from "../../../src/api/wire/node.ts";
 import { must } from "../../../src/base/assert.ts";
-import { runCommand } from "../../../src/base/command.ts";
+import { runCommand, tryCommand } from "../../../src/base/command.ts";
 import { bindInNamespace } from "../../../src/base/kernel/namespace-socket.ts";
 import { supportsFastPath } from "../../../src/overlay/fast-path/loaded-programs.ts";
 import { getJson } from "../../support/cluster/test-cluster.ts";
@@ -131,6 +131,13 @@ describe("integration: the daemon's options", function () {
     );
     assert.match(await skepd("--help"), /--no-new-privileges/);
     assert.match(await skepd("--version"), /^skepd \d/);
+  });
+
+  it("are not echoed when one is surplus, as the rest of an unquoted password is", async () => {
+    const words = ["--validate", "--http-proxy", "http://me:pass", "word@proxy.test"];
+    const { stderr } = await tryCommand(binaries.skepd, words);
+    assert.match(stderr, /too many arguments/);
+    assert.doesNotMatch(stderr, /word@/);
   });
 
   // Effect of dockerd: group, log-level, label, node-generic-resource, fast-path, userland-proxy
