@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { tryCommand } from "../../../src/base/command.ts";
+import { jailsPerPass } from "../../../src/platform/worker/volumes/rsync/pass.ts";
 import { scriptImage } from "../../support/cluster/script-service.ts";
 import { skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { until } from "../../support/until.ts";
@@ -9,7 +10,6 @@ import { backupEnded, backupStatusOf } from "../../support/volumes/backup-cluste
 
 /** At ordinary priority, the last pass takes about 5 s beside this many busy processes. */
 const competitors = 30;
-const pauseMsMax = 2_500;
 
 describe("a backup on an overloaded host", function () {
   this.timeout(400_000);
@@ -17,15 +17,20 @@ describe("a backup on an overloaded host", function () {
   const run = (line: string, ...more: string[]) => skep(cluster.first, ...line.split(" "), ...more);
   // The load is kept on one CPU, which the daemon must share with it.
   const cpu = /Cpus_allowed_list:\s*(\d+)/.exec(readFileSync("/proc/self/status", "utf8"))?.[1];
+  const at = (name: string) => join(cluster.first.host.stateDir, name);
   const onOneCpu = ["--cpu-list", cpu ?? "0"];
 
   before(async function () {
     if ((await tryCommand("chrt", ["--rr", "1", "true"])).exitCode !== 0) this.skip();
     cluster = await TestCluster.create({ managers: 1, images: [scriptImage] });
     await cluster.first.stop();
-    await cluster.first.start(["taskset", ...onOneCpu]);
+    // Each jail of a pass begins with setpriv, so this one records the scheduling policies.
+    const { PATH } = process.env;
+    const recorder = `#!/bin/sh\nchrt --pid $$ >> ${at("policies")}\nPATH=${PATH} exec setpriv "$@"\n`;
+    mkdirSync(at("bin"));
+    writeFileSync(at("bin/setpriv"), recorder, { mode: 0o755 });
+    await cluster.first.start(["env", `PATH=${at("bin")}:${PATH}`, "taskset", ...onOneCpu]);
     await until("a leader", 60_000, () => run("node ls").then(Boolean, () => false));
-    const at = (name: string) => join(cluster.first.host.stateDir, name);
     writeFileSync(at("password"), "password");
     await run(`secret create restic ${at("password")}`);
     await run(`swarm repository set ${at("repository")} --password-secret=restic`);
@@ -36,7 +41,7 @@ describe("a backup on an overloaded host", function () {
   });
   after(() => cluster?.destroy());
 
-  it("pauses the writers of one small file only briefly", async () => {
+  it("succeeds, and runs only the pass in its pause ahead of the load", async () => {
     const phase = async () => (await backupStatusOf(cluster.first))?.Running?.Phase;
     await until("the request", 60_000, () =>
       run("volume backup -d data").then(
@@ -54,9 +59,13 @@ describe("a backup on an overloaded host", function () {
     } finally {
       for (const child of busy) child.kill();
     }
-    const { Error: error, Last } = await backupEnded(cluster.first, cluster.first);
-    assert.equal(error, "");
-    const pauseMs = (Last?.Pause ?? Infinity) / 1e6;
-    assert.ok(pauseMs < pauseMsMax, `paused for ${pauseMs} ms`);
+    assert.equal((await backupEnded(cluster.first, cluster.first)).Error, "");
+    const policies: string[] = readFileSync(at("policies"), "utf8").match(/SCHED_\w+/g) ?? [];
+    const lastPass = policies.slice(
+      policies.indexOf("SCHED_RR"),
+      policies.lastIndexOf("SCHED_RR") + 1,
+    );
+    assert.deepEqual(lastPass, Array(jailsPerPass).fill("SCHED_RR"), policies.join());
+    assert.equal(policies[0], "SCHED_OTHER");
   });
 });
