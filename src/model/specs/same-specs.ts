@@ -4,14 +4,19 @@ import { backupLabels } from "../../api/syntax/volume-labels.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
-import { restartPolicyOf } from "../defaults.ts";
+import { restartPolicyOf, stopGracePeriodMs } from "../defaults.ts";
 import { imageKey } from "../images/image-key.ts";
+import { toDuration } from "../time.ts";
 import { normalEndpoint, normalPlacement, normalService, normalTask } from "./normal-form.ts";
 
 type Spec = TaskSpec | null | undefined;
 
-export const sameServiceSpec = equalityBy(normalService);
-export const sameTaskSpec = equalityBy(normalTask);
+export const sameServiceSpec = equalityBy((spec: ServiceSpec | null | undefined, other) =>
+  normalService(spec && { ...spec, task: withGracePeriod(spec.task, other?.task) }),
+);
+export const sameTaskSpec = equalityBy((spec: Spec, other) =>
+  normalTask(withGracePeriod(spec, other)),
+);
 export const samePlacement = equalityBy(normalPlacement);
 export const sameEndpoint = equalityBy(normalEndpoint);
 
@@ -20,11 +25,14 @@ const sameRestart = equalityBy((restart: TaskSpec["restart"]) =>
 );
 
 /** Whether both specs produce the same container, and have the same `forceUpdate` counter. */
-export const sameRuntimeSpec = equalityBy((original: Spec) => {
+export const sameRuntimeSpec = equalityBy((original: Spec, other) => {
   // Blank the settings that do not affect the container.
   const spec = original && withSettingsOf(original, null);
+  // Clients that fill in defaults have stored the usual grace period for databases too, which must not replace a task.
+  const isDefault = hasDefaultGracePeriod(original, other);
   const container = spec?.container && {
     ...spec.container,
+    stopGracePeriod: isDefault ? null : spec.container.stopGracePeriod,
     mounts: spec.container.mounts.map(withRelevantLabels),
   };
   return normalTask(spec && { ...spec, container: container ?? null });
@@ -69,13 +77,14 @@ export function sameRevision(a: ServiceSpec | null, b: ServiceSpec | null): bool
   );
 }
 
-/** Whether both specs have the same reservations, placement and restart policy. */
+/** Whether both specs have the same reservations, placement, restart policy and grace period. */
 export function sameSettings(a: Spec, b: Spec): boolean {
   const [reservedA, reservedB] = [a?.resources?.reservations, b?.resources?.reservations];
   return (
     (reservedA?.nanoCpus ?? 0) === (reservedB?.nanoCpus ?? 0) &&
     (reservedA?.memoryBytes ?? 0) === (reservedB?.memoryBytes ?? 0) &&
     samePlacement(a?.placement, b?.placement) &&
+    gracePeriodMs(a, b) === gracePeriodMs(b, a) &&
     sameRestart(a?.restart ?? null, b?.restart ?? null)
   );
 }
@@ -88,15 +97,16 @@ export function sameTaskRequirements(a: Spec, b: Spec): boolean {
 
 /**
  * Copies the settings that do not affect the container itself from `from` into `spec`: placement, restart policy,
- * reservations and registry credentials.
+ * reservations and registry credentials. Also copies the grace period, which may be another default.
  */
 export function withSettingsOf(spec: TaskSpec, from: TaskSpec | null): TaskSpec {
   const { nanoCpus = 0, memoryBytes = 0 } = from?.resources?.reservations ?? {};
   const { limits = null, reservations } = spec.resources ?? {};
   const registryAuth = from?.container?.registryAuth ?? "";
+  const stopGracePeriod = (from ?? spec).container?.stopGracePeriod ?? null;
   return {
     ...spec,
-    container: spec.container && { ...spec.container, registryAuth },
+    container: spec.container && { ...spec.container, registryAuth, stopGracePeriod },
     placement: from?.placement ?? null,
     restart: from?.restart ?? null,
     resources: {
@@ -114,8 +124,26 @@ function withoutImageLabel(spec: ServiceSpec): ServiceSpec {
   return { ...spec, annotations: { ...spec.annotations, labels } };
 }
 
-function equalityBy<T>(normalize: (spec: T) => string): (a: T, b: T) => boolean {
-  return (a, b) => isDeepStrictEqual(a, b) || normalize(a) === normalize(b);
+function equalityBy<T>(normalize: (spec: T, other: T) => string): (a: T, b: T) => boolean {
+  return (a, b) => isDeepStrictEqual(a, b) || normalize(a, b) === normalize(b, a);
+}
+
+// The default is that of a database if either spec is one, because the leader classifies only what it has accepted.
+function gracePeriodMs(spec: Spec, other: Spec): number {
+  const classified = spec?.database?.isDatabase ? spec : other;
+  return stopGracePeriodMs({ ...classified, container: spec?.container ?? null });
+}
+
+function withGracePeriod(spec: Spec, other: Spec): TaskSpec | null {
+  if (!spec?.container) return spec ?? null;
+  const stopGracePeriod = toDuration(gracePeriodMs(spec, other));
+  return { ...spec, container: { ...spec.container, stopGracePeriod } };
+}
+
+// The normal form knows only the usual default.
+function hasDefaultGracePeriod(spec: Spec, other: Spec): boolean {
+  const unset = spec && { ...spec, container: null };
+  return gracePeriodMs(spec, other) === gracePeriodMs(unset, other);
 }
 
 // Drops the volume labels whose change needs no new task.

@@ -10,7 +10,7 @@ import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { FileSpec, FileTable } from "../../../manager/common/file-references.ts";
 import { specName } from "../../../model/object-name.ts";
 import { hasSucceeded, stackOfSpec } from "../../../model/releases.ts";
-import { normalService } from "../../../model/specs/normal-form.ts";
+import { sameServiceSpec } from "../../../model/specs/same-specs.ts";
 import { inputsOf, withPreviousInputs } from "../stacks/variables/release-inputs.ts";
 import { dependsOnConditions } from "./evaluate-step.ts";
 import { findRelease, noReleases } from "./retention.ts";
@@ -68,21 +68,23 @@ export function contentOf(request: CreateReleaseRequest, releases: readonly Rele
 
 /** Whether two releases have the same services and the same secret and config versions. */
 export function haveSameContent(a: Release, b: Release): boolean {
-  // Ignore `forceUpdate`, which is only a restart counter.
-  const settingsOf = (spec: ServiceSpec | null) =>
-    normalService(spec && { ...spec, task: spec.task && { ...spec.task, forceUpdate: 0 } });
-  const comparable = ({ steps, files }: Release) => [
+  const servicesOf = ({ steps }: Release) => steps.filter(({ spec }) => spec);
+  const restOf = (release: Release) => [
     new Map(
-      steps
-        .filter(({ spec }) => spec)
-        .map(({ name, spec, dependsOn, buildKey }) => [
-          name,
-          { spec: settingsOf(spec), dependsOn, buildKey },
-        ]),
+      servicesOf(release).map(({ name, dependsOn, buildKey }) => [name, [dependsOn, buildKey]]),
     ),
-    new Set(files.map(({ id }) => id)),
+    new Set(release.files.map(({ id }) => id)),
   ];
-  return isDeepStrictEqual(comparable(a), comparable(b));
+  // Ignore `forceUpdate`, which is only a restart counter.
+  const settingsOf = (spec: ServiceSpec | null | undefined) =>
+    spec && { ...spec, task: spec.task && { ...spec.task, forceUpdate: 0 } };
+  const others = new Map(servicesOf(b).map(({ name, spec }) => [name, spec]));
+  return (
+    isDeepStrictEqual(restOf(a), restOf(b)) &&
+    servicesOf(a).every(({ name, spec }) =>
+      sameServiceSpec(settingsOf(spec), settingsOf(others.get(name))),
+    )
+  );
 }
 
 /**

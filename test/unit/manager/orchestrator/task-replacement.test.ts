@@ -3,6 +3,7 @@ import { must } from "../../../../src/base/assert.ts";
 import type { ContainerSpecInput } from "../../../../src/gen/skep/ContainerSpec.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { TaskSpecInput } from "../../../../src/gen/skep/TaskSpec.ts";
+import { stopGracePeriodMs } from "../../../../src/model/defaults.ts";
 import { sameServiceSpec, sameTaskSpec } from "../../../../src/model/specs/same-specs.ts";
 import { withDefaults } from "../../../../src/rest/translate/services/service-defaults.ts";
 import { aServiceSpec, aTaskSpec } from "../../../support/fakes/builders.ts";
@@ -10,6 +11,7 @@ import { named, ReleaseCluster, step } from "../../platform/manager/releases/rel
 
 describe("the normal form of specs", () => {
   const of = (container: ContainerSpecInput): TaskSpecInput => ({ container });
+  const database = (container: ContainerSpecInput) => of({ image: "postgres:17", ...container });
   const [a, b] = [{ target: "/a" }, { target: "/b" }];
   const rows: [TaskSpecInput, "equals" | "differs from", TaskSpecInput][] = [
     [{}, "equals", { resources: { limits: {}, reservations: {} }, placement: {} }],
@@ -20,6 +22,9 @@ describe("the normal form of specs", () => {
     [of({}), "equals", of({ dns: {}, healthcheck: {}, init: "false", isolation: "default" })],
     [of({}), "equals", of({ stopGracePeriod: { seconds: 10 } })],
     [of({}), "differs from", of({ stopGracePeriod: {} })],
+    [of({}), "differs from", of({ stopGracePeriod: { seconds: 60 } })],
+    [database({}), "equals", database({ stopGracePeriod: { seconds: 60 } })],
+    [database({}), "differs from", database({ stopGracePeriod: { seconds: 10 } })],
     [of({}), "differs from", of({ labels: { _a: "" } })],
     [of({}), "differs from", of({ args: [""] })],
     [of({ image: "db" }), "equals", of({ image: "docker.io/library/db:latest" })],
@@ -37,6 +42,11 @@ describe("the normal form of specs", () => {
       assert.equal(sameTaskSpec(aTaskSpec(one), aTaskSpec(other)), verb === "equals");
     });
   }
+
+  it("takes a database's defaults for a spec that is not classified yet", () => {
+    const spec = aTaskSpec(database({}));
+    assert.ok(sameTaskSpec(spec, { ...spec, database: null }));
+  });
 
   it("knows that a scheduled job has another restart policy by default", () => {
     const annotations = { labels: { "skep.schedule": "@daily" } };
@@ -83,6 +93,22 @@ describe("the leader", () => {
     assert.equal(await update({ task: withDefaults(spec).task }), 0);
     await deploy();
     assert.deepEqual([cluster.started, cluster.releases.length], [["db"], 1]);
+  });
+
+  it("gives a database's task either default grace period in place, and restarts it for another", async () => {
+    const { cluster, spec, update } = await deployed("postgres:17");
+    const running = () =>
+      [...cluster.view.all("task")].find(({ desiredState }) => desiredState === "RUNNING");
+    for (const [seconds, started] of [
+      [60, 0],
+      [10, 0],
+      [undefined, 0],
+      [30, 1],
+    ] as const) {
+      const container = { ...spec.task?.container, stopGracePeriod: seconds ? { seconds } : null };
+      assert.equal(await update({ task: { ...spec.task, container } }), started);
+      assert.equal(stopGracePeriodMs(running()?.spec ?? null), 1_000 * (seconds ?? 60));
+    }
   });
 
   it("repeats finished work for another container, but not for a label", async () => {
