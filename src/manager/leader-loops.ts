@@ -5,6 +5,7 @@ import { rotationReconciler } from "./ca/ca-rotation.ts";
 import { type Loop, startAll } from "./common/loop.ts";
 import { networkReaper } from "./control/network-reaper.ts";
 import { tunnelKeysReconciler } from "./encryption/tunnel-keys.ts";
+import { featureRecorder } from "./features/feature-recorder.ts";
 import { electionRecorder } from "./membership/election-recorder.ts";
 import { RoleManager, type RoleManagerDeps } from "./membership/role-manager.ts";
 import { type OrchestrationDeps, startOrchestration } from "./orchestrator/orchestration.ts";
@@ -20,6 +21,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps, platformLoops: readonly L
     startAllocator(deps),
     startOrchestration(deps),
     new ReconcileLoop(electionRecorder(deps.raft), deps),
+    new ReconcileLoop(featureRecorder, deps),
     ...platformLoops,
     new SchedulerLoop(deps),
     new ReconcileLoop(networkReaper, deps),

@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { runCommand } from "../../../src/base/command.ts";
+import { persistentFolders } from "../../../src/model/features/features.ts";
 import { nodeIdOf, pidsOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
-import { binaries } from "../../support/cluster/test-daemon.ts";
+import { binaries, projectRoot } from "../../support/cluster/test-daemon.ts";
 import { postgresLikeImage, redisLikeImage } from "../../support/images/database-images.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
-import { upgradeStopped } from "../../support/released/change-version.ts";
+import { changeVersion, upgradeStopped } from "../../support/released/change-version.ts";
 import { previousRelease, releasedBuild } from "../../support/released/released-build.ts";
 import { until } from "../../support/until.ts";
 
@@ -34,7 +37,7 @@ describe(`databases that ${previousRelease} has started without a persistent vol
     });
     await run("deploy");
     await run(
-      "service create --name db --update-monitor 1s --mount src=data,dst=/var/lib/postgresql store:17",
+      "service create --name db --update-monitor 1s --constraint node.role==worker --mount src=data,dst=/var/lib/postgresql store:17",
     );
     await inside("db", "echo row > $PGDATA/rows");
     await inside("shop_queue", "echo saved > /data/dump.rdb");
@@ -49,6 +52,20 @@ describe(`databases that ${previousRelease} has started without a persistent vol
       return /database shop_queue stores its data on no volume/.test(stdout) && stdout;
     });
     assert.doesNotMatch(status, /database db/);
+    assert.deepEqual(await currentPids(), pids);
+  });
+
+  it("keep a manager from returning, since it would start the next task empty", async () => {
+    const member = join(cluster.first.host.stateDir, "d/swarm/member.json");
+    await until("the feature", 60_000, async () =>
+      readFileSync(member, "utf8").includes(persistentFolders.name),
+    );
+    await cluster.first.restartAs(await releasedBuild(previousRelease));
+    assert.match(
+      await shop.skep("service ls", 1),
+      /"persistent-folders", which only a newer version/,
+    );
+    await changeVersion(cluster, cluster.first, projectRoot);
     assert.deepEqual(await currentPids(), pids);
   });
 
@@ -70,6 +87,7 @@ describe(`databases that ${previousRelease} has started without a persistent vol
   it("take an anonymous volume along when their node is drained", async () => {
     const [before] = await cluster.containersOf("db");
     await run("service rm shop_queue");
+    await run("service update --constraint-rm node.role==worker db");
     await run(`node drain --wait ${await nodeIdOf(before?.daemon ?? cluster.first)}`);
     await cluster.converged("db", 1);
     assert.notEqual((await cluster.containersOf("db"))[0]?.daemon, before?.daemon);
