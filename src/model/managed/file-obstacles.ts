@@ -1,11 +1,13 @@
+import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
-import { sharedFileNamesOf } from "../mounts/file-volumes.ts";
+import { fileVolumesOf, sharedFileNamesOf } from "../mounts/file-volumes.ts";
 import { specName } from "../object-name.ts";
 import { stackOfSpec } from "../releases.ts";
 import { isGlobal, isGlobalJob } from "../service-mode.ts";
 import { constraintsAllow } from "../volumes/allowed-nodes.ts";
 import { activeCopiesOf } from "../volumes/copies.ts";
 import { mustSpreadReplicas } from "../volumes/sharing.ts";
+import { taskOfSlot } from "../volumes/task-volumes.ts";
 import type { VolumeView } from "../volumes/volume-view.ts";
 import { type FileMount, fileMountsOf } from "./file-mounts.ts";
 
@@ -32,8 +34,20 @@ export function fileObstaclesOf(view: VolumeView, specs: readonly ServiceSpec[])
 
 /** Whether a task has written to the shared volume of the mount. */
 export function isWritten(view: VolumeView, { spec, sharedKey }: FileMount): boolean {
-  if (sharedKey === undefined) return false;
-  const name = `${stackOfSpec(spec)}_${sharedKey}`;
+  return sharedKey !== undefined && hasWrites(view, `${stackOfSpec(spec)}_${sharedKey}`);
+}
+
+/** The paths of the project files of which each replica has its own copy, if any of those has been written. */
+export function filesSplitBySlot(view: VolumeView, service: Service): string[] {
+  const replicas = service.spec?.replicated?.replicas ?? 0;
+  if (replicas < 2 || fileMountsOf(service.spec).length === 0) return [];
+  const written = Array.from({ length: replicas }, (_, index) => taskOfSlot(service, index + 1))
+    .flatMap(fileVolumesOf)
+    .filter(({ isShared, name }) => !isShared && hasWrites(view, name));
+  return [...new Set(written.map(({ path }) => path))];
+}
+
+function hasWrites(view: VolumeView, name: string): boolean {
   return (
     view.volumesNamed(name).some(({ home }) => home) ||
     activeCopiesOf(view.all("node"), name).some(({ copy }) => !copy.isEmpty)
@@ -54,9 +68,9 @@ function obstacleOf(
       "its replicas must run on different nodes; give it one replica, or let its replicas share a node";
     return { mount, others: [], text };
   }
-  // A global service that has the file to itself keeps a copy for each node, as with its volumes.
-  if ((isGlobal({ spec }) || isGlobalJob({ spec })) && peers.length > 0 && nodes.length > 1) {
-    const text = "it runs on several nodes; constrain it to one node, or mount another file";
+  if ((isGlobal({ spec }) || isGlobalJob({ spec })) && nodes.length > 1) {
+    const text =
+      "it runs on several nodes; constrain it to one node, or let it write to a named volume, which each node has for itself";
     return { mount, others: [], text };
   }
   // A service that can run nowhere is in nobody's way.

@@ -171,6 +171,40 @@ describe("a project path that several tasks mount", function () {
     }
   });
 
+  it("is reported once a service that alone mounts it has written one of several copies", async () => {
+    const services = (replicas: number, placement = "") =>
+      composeFile({
+        agent: service("./agent.conf:/app.conf", `mode: global, ${placement}`),
+        web: service(
+          "./web.conf:/app.conf",
+          `replicas: ${replicas}, placement: { max_replicas_per_node: 1 }`,
+        ),
+      });
+    const files = { "agent.conf": "agent;", "web.conf": "web;" };
+    project = new DeployProject(cluster.first, "alone", { ...files, ...services(2) });
+    const status = async () => (await project.run("status")).stdout;
+    await project.skep(deploy);
+    assert.doesNotMatch(await status(), /does not see/);
+    for (const name of ["agent", "web"])
+      for (const { pid } of await containersOf(name))
+        appendFileSync(`/proc/${pid}/root/app.conf`, "task;");
+    for (const problem of [
+      /alone_agent does not .* several nodes/,
+      /alone_web does not .* own copy/,
+    ])
+      await until(String(problem), waitMs, async () => problem.test(await status()));
+    await project.skep(deploy);
+    await project.skep("stack rm --no-detach alone");
+    await project.skep(deploy);
+    await untilReads("agent", "/app.conf", "agent;task;", "agent;task;");
+    await untilReads("web", "/app.conf", "web;task;", "web;task;");
+
+    project.write(services(1, on("h1")));
+    await project.skep(deploy);
+    await until("no problem", waitMs, async () => !/does not see/.test(await status()));
+    await untilReads("agent", "/app.conf", "agent;task;");
+  });
+
   it("fails a deploy whose edit meets that of a task, until a label chooses a side", async () => {
     const withLabel = (label: string) =>
       composeFile({

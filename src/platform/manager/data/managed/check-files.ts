@@ -1,8 +1,10 @@
 import { preserves } from "../../../../api/syntax/project-files/marks.ts";
 import { failedPrecondition } from "../../../../base/errors.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
-import { fileMountsOf } from "../../../../model/managed/file-mounts.ts";
+import { type FileMount, fileMountsOf } from "../../../../model/managed/file-mounts.ts";
 import { fileObstaclesOf, isWritten } from "../../../../model/managed/file-obstacles.ts";
+import { stackOfSpec } from "../../../../model/releases.ts";
+import { hasDataOnSeveralNodes } from "../../../../model/volumes/sharing.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 
 /** The specs of a stack's services before and after an edit. */
@@ -26,12 +28,21 @@ export function checkSharedFiles(view: StoreView, edit: SpecEdit): void {
         old.mount.sharedKey === mount.sharedKey &&
         others.every((name) => old.others.includes(name)),
     );
-    if (!isOld && (edit.isWholeStack || others.length === 0))
+    if (isOld || returnsToSplitFile(view, edit, mount)) continue;
+    if (edit.isWholeStack || others.length === 0)
       throw failedPrecondition(
         `service ${mount.service} would not see what tasks write to ${mount.path}: ${text}`,
       );
   }
   if (edit.isWholeStack) checkSkipped(view, edit);
+}
+
+// After a stack's removal, only the copies tell how its services ran. Those of a global service have no home.
+function returnsToSplitFile(view: StoreView, { before }: SpecEdit, mount: FileMount): boolean {
+  if (before.flatMap(fileMountsOf).some(({ sharedKey }) => sharedKey === mount.sharedKey))
+    return false;
+  const name = `${stackOfSpec(mount.spec)}_${mount.sharedKey}`;
+  return hasDataOnSeveralNodes(view, name) || !view.volumesNamed(name).some(({ home }) => home);
 }
 
 // A service that replaces the file gets a new one in the volume, while one that is skipped goes on with the old one.

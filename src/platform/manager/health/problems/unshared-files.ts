@@ -4,24 +4,38 @@ import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import { lastOfEach } from "../../../../base/lists.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
-import { fileObstaclesOf } from "../../../../model/managed/file-obstacles.ts";
+import { fileObstaclesOf, filesSplitBySlot } from "../../../../model/managed/file-obstacles.ts";
 import { sharedFileNamesOf } from "../../../../model/mounts/file-volumes.ts";
+import { nameOf } from "../../../../model/object-name.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
 import { inventoryOf } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { problemOf, serviceSubject } from "./problem.ts";
 
-/** Reports a service that cannot follow a shared project file. No deploy can foresee the file's first write. */
+/** Reports a service whose tasks do not all have the same project file. No deploy can foresee the file's first write. */
 export function unsharedFileProblems(view: StoreView, service: Service): Problem[] {
-  if (service.pendingDelete || sharedFileNamesOf(service.spec).length === 0) return [];
+  const reason = service.pendingDelete ? undefined : splitReasonOf(view, service);
+  if (reason === undefined) return [];
   const subject = serviceSubject(service);
-  const specs = [...view.all("service")].flatMap(({ spec, pendingDelete }) =>
-    spec && !pendingDelete && stackOfSpec(spec) === subject.stack ? spec : [],
-  );
-  const obstacle = fileObstaclesOf(view, specs).find(({ mount }) => mount.service === subject.name);
-  if (obstacle === undefined) return [];
-  const text = `service ${subject.name} does not see all writes to ${obstacle.mount.path}: ${obstacle.text}`;
+  const text = `service ${subject.name} does not see all writes to ${reason.path}: ${reason.text}`;
   return [problemOf(subject, "volume", text, "unshared-file")];
+}
+
+function splitReasonOf(view: StoreView, service: Service) {
+  const [path] = filesSplitBySlot(view, service);
+  if (path !== undefined) {
+    const text =
+      "each replica has its own copy; give it one replica, or let it write to a volume with {{.Task.Slot}} in its name";
+    return { path, text };
+  }
+  if (sharedFileNamesOf(service.spec).length === 0) return undefined;
+  const specs = [...view.all("service")].flatMap(({ spec, pendingDelete }) =>
+    spec && !pendingDelete && stackOfSpec(spec) === stackOfSpec(service.spec) ? spec : [],
+  );
+  const obstacle = fileObstaclesOf(view, specs).find(
+    ({ mount }) => mount.service === nameOf(service),
+  );
+  return obstacle && { path: obstacle.mount.path, text: obstacle.text };
 }
 
 /** Reports writes that were set aside because an old and a new task had different versions of a project file. */

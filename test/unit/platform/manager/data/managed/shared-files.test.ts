@@ -22,6 +22,7 @@ import {
   withJoinsKept,
   withSharedFiles,
 } from "../../../../../../src/platform/manager/data/managed/shared-files.ts";
+import { unsharedFileProblems } from "../../../../../../src/platform/manager/health/problems/unshared-files.ts";
 import { messageCodec } from "../../../../../../src/rpc/load-proto.ts";
 import { completeObject } from "../../../../../../src/store/object-codecs.ts";
 import { aHolder, type State, stateWith } from "../../../../../support/fakes/states.ts";
@@ -251,7 +252,10 @@ table(
       ],
       accepted,
     ],
-    "may leave the file to a global service": [[[], [everywhere(writer)]], accepted],
+    "may not let a lone global service spread": [
+      [[on(everywhere(writer), 1)], [everywhere(writer)]],
+      refused(/shop_a .* several nodes/),
+    ],
     "may not spread the replicas": [[[writer], [spreading(writer)]], refused(/different nodes/)],
     "may not part them": [
       [
@@ -267,5 +271,48 @@ table(
       ],
       accepted,
     ],
+  },
+);
+
+table(
+  "a global service that is deployed on the written file of a removed stack",
+  (state: State) => {
+    const view = stateWith({ node: [aHolder(1, [copy]), aHolder(2, [])], ...state });
+    const after = [everywhere(writer)].flatMap(({ spec }) => spec ?? []);
+    checkSharedFiles(view, { before: [], after, isWholeStack: true });
+  },
+  {
+    "returns to copies without a home": [{}, accepted],
+    "returns to copies on several nodes": [
+      { ...written(ofFile), node: [aHolder(1, [copy]), aHolder(2, [copy])] },
+      accepted,
+    ],
+    "is refused if the stack had one file": [written(ofFile), refused(/several nodes/)],
+  },
+);
+
+table(
+  "the problem of a service that alone mounts a file",
+  ([service, state]: [Service, State]) => {
+    const view = stateWith({
+      node: [aHolder(1, []), aHolder(2, [])],
+      service: [service],
+      ...state,
+    });
+    return unsharedFileProblems(view, service)[0]?.text ?? "";
+  },
+  {
+    "is a copy for each node": [
+      [everywhere(writer), written(ofFile)],
+      /\/conf: it runs on several/,
+    ],
+    "is a copy for each replica": [
+      [spread, written(`${ofA}-2`)],
+      /\/conf: each replica has its own/,
+    ],
+    "is none while no node's copy is written": [[everywhere(writer), {}], ""],
+    "is none while no replica's copy is written": [[spread, {}], ""],
+    "is none on one node": [[on(everywhere(writer), 1), written(ofFile)], ""],
+    "is none with one replica": [[a, written(ofA, `${ofA}-2`)], ""],
   },
 );
