@@ -3,8 +3,10 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { VolumeBackupJson } from "../../../src/api/wire/volume-backup.ts";
+import { tryCommand } from "../../../src/base/command.ts";
 import { scriptImage } from "../../support/cluster/script-service.ts";
 import { failed, getJson, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
+import { binaries } from "../../support/cluster/test-daemon.ts";
 import { until } from "../../support/until.ts";
 import { type SftpServer, startSftp } from "../../support/volumes/repositories.ts";
 
@@ -70,9 +72,11 @@ describe("an SFTP repository that limits logins", function () {
     );
     // Files can be added to such a folder, but not removed.
     execFileSync("chattr", ["+a", join(server.folder, "snapshots")]);
-    const result = await cluster.first
-      .skep("volume", "forget", "logs", "--yes")
-      .finally(() => execFileSync("chattr", ["-a", join(server.folder, "snapshots")]));
+    const forget = ["-H", `unix://${cluster.first.socket}`, "volume", "forget", "logs", "--yes"];
+    // restic 0.14 repeats the removal ten times, with random pauses that add up to as much as 85 s.
+    const result = await tryCommand(binaries.skep, forget, { timeoutMs: 280_000 }).finally(() =>
+      execFileSync("chattr", ["-a", join(server.folder, "snapshots")]),
+    );
     assert.match(
       failed("forget", result),
       /does not let backups be deleted|access to the repository .* is denied/,
