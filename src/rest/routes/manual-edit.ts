@@ -42,7 +42,7 @@ export async function changedFields(
   const idByName = new Map(networks.map(({ id, spec }) => [spec?.annotations?.name, id]));
   const flat = (spec: ServiceSpec) =>
     flattenSpec(
-      serviceSpecJson(withDefaults(spec)),
+      serviceSpecJson(withDefaults(spec, before)),
       (name) => idByName.get(name),
       (_, value) => String(value),
     );

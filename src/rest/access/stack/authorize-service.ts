@@ -205,6 +205,9 @@ export function onlyScales(current: ServiceSpec, desired: ServiceSpec): boolean 
 }
 
 export function differsOnlyInMode(current: ServiceSpec, desired: ServiceSpec): boolean {
-  const withoutMode = (spec: ServiceSpec) => ({ ...serviceSpecJson(withDefaults(spec)), Mode: {} });
+  const withoutMode = (spec: ServiceSpec) => ({
+    ...serviceSpecJson(withDefaults(spec, current)),
+    Mode: {},
+  });
   return isDeepStrictEqual(withoutMode(current), withoutMode(desired));
 }

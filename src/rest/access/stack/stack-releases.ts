@@ -139,7 +139,7 @@ async function findServicesToKeep(
     // Also compare without bind mounts: the last release contains them if an administrator deployed them, as the
     // console's editor does.
     return [released ?? null, withoutBinds(before)].some((candidate) =>
-      isDeepStrictEqual(settingsOf(spec), settingsOf(candidate)),
+      isDeepStrictEqual(settingsOf(spec, candidate), settingsOf(candidate, candidate)),
     );
   };
   return privileged.filter(isUnchanged).map(({ name }) => name);
@@ -168,11 +168,9 @@ function withoutBinds(spec: ServiceSpec | null): ServiceSpec | null {
 }
 
 // Normalizes a spec for comparison. A manual update may have filled in defaults or bumped `forceUpdate`.
-function settingsOf(spec: ServiceSpec | null): unknown {
-  return (
-    spec &&
-    serviceSpecJson(withDefaults({ ...spec, task: spec.task && { ...spec.task, forceUpdate: 0 } }))
-  );
+function settingsOf(spec: ServiceSpec | null, stored: ServiceSpec | null): unknown {
+  const settings = spec && { ...spec, task: spec.task && { ...spec.task, forceUpdate: 0 } };
+  return settings && serviceSpecJson(withDefaults(settings, stored ?? settings));
 }
 
 function releaseOf({ release }: CreateReleaseResponse): Release {

@@ -11,9 +11,13 @@ import { scheduledRestarts, scheduleOf } from "../../../model/job-schedule.ts";
 import { rollbackSettings } from "../../../model/rollback-settings.ts";
 import { toDuration } from "../../../model/time.ts";
 
-/** Fills in the default values of a service spec (`?insertDefaults=true`). */
-export function withDefaults(spec: ServiceSpec): ServiceSpec {
+/**
+ * Fills in the default values of a service spec (`?insertDefaults=true`). Some depend on the leader's classification,
+ * which a request lacks, so two specs can be compared only with the defaults of the same `stored` one.
+ */
+export function withDefaults(spec: ServiceSpec, stored: ServiceSpec): ServiceSpec {
   const { task } = spec;
+  const database = stored.task?.database ?? null;
   // A scheduled job has a default restart policy of its own.
   const restart =
     scheduleOf({ spec }) && !task?.restart ? scheduledRestarts : restartPolicyOf(task);
@@ -23,7 +27,7 @@ export function withDefaults(spec: ServiceSpec): ServiceSpec {
       ...task,
       container: task.container && {
         ...task.container,
-        stopGracePeriod: toDuration(stopGracePeriodMs(task)),
+        stopGracePeriod: toDuration(stopGracePeriodMs({ ...task, database })),
         dns: task.container.dns ?? { nameservers: [], search: [], options: [] },
       },
       resources: {

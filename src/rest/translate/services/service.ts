@@ -43,7 +43,7 @@ export interface ServiceJsonOptions {
 export function serviceJson(service: Service, options: ServiceJsonOptions = {}): ServiceJson {
   const { counts, insertsDefaults, swapForm } = options;
   const specJson = (spec: ServiceSpec) =>
-    serviceSpecJson(insertsDefaults ? withDefaults(spec) : spec, swapForm);
+    serviceSpecJson(insertsDefaults ? withDefaults(spec, spec) : spec, swapForm);
   // Without a target, the spec before the current one is shown, and marked as failed.
   const target = specAfterRollback(service);
   const previousSpec = target ?? service.previousSpec;

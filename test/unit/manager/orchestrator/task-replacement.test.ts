@@ -90,7 +90,7 @@ describe("the leader", () => {
 
   it("keeps a task when a client fills in defaults, and the next deploy finds no change", async () => {
     const { cluster, deploy, spec, update } = await deployed("db");
-    assert.equal(await update({ task: withDefaults(spec).task }), 0);
+    assert.equal(await update({ task: withDefaults(spec, spec).task }), 0);
     await deploy();
     assert.deepEqual([cluster.started, cluster.releases.length], [["db"], 1]);
   });
