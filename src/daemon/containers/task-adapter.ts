@@ -11,7 +11,7 @@ import { ContainerEvents, type OnContainer } from "../../worker/executor/contain
 import type { Worker } from "../../worker/worker.ts";
 import type { LocalEvents } from "../events/local-events.ts";
 import type { ContainerAdapter } from "./container-adapter.ts";
-import { defaultStopMs, type TaskDataSources, taskContainerData } from "./task-data.ts";
+import { stopTimeoutMsOf, type TaskDataSources, taskContainerData } from "./task-data.ts";
 
 export interface TaskAdapterDeps {
   readonly runtime: ContainerRuntime;
@@ -33,7 +33,8 @@ export function taskAdapter(deps: TaskAdapterDeps): ContainerAdapter {
   const onContainer: OnContainer = (...event) => deps.events.emit("container", ...event);
   const events = new ContainerEvents({ ...deps, onContainer });
 
-  const stop: ContainerAdapter["stop"] = async (id, { signal, graceMs = defaultStopMs }) => {
+  const stop: ContainerAdapter["stop"] = async (id, options) => {
+    const { signal, graceMs = stopTimeoutMsOf(runtime.spec(id), deps.worker()) } = options;
     const onSignal = (sent: number) => events.emit("kill", id, { signal: String(sent) });
     await runtime.stop(id, { ...(signal === "" ? {} : { signal }), graceMs, onSignal });
     events.emit("stop", id);

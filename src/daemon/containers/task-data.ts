@@ -1,8 +1,8 @@
 import { defined } from "../../base/defined.ts";
 import { addressOf, macOf } from "../../base/ip.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { stopGracePeriodMs } from "../../model/defaults.ts";
 import { hostNetwork, usesHostNetwork } from "../../model/networks/host-network.ts";
-import { durationMs } from "../../model/time.ts";
 import type { Overlay } from "../../overlay/overlay.ts";
 import type { HostPort } from "../../overlay/state/network-state.ts";
 import type {
@@ -18,9 +18,6 @@ import { type ImageFinder, imageOfContainer } from "../../worker/executor/contai
 import { mergedHealthcheck } from "../../worker/executor/health-check.ts";
 import type { Worker } from "../../worker/worker.ts";
 
-/** How long a container may take to stop when its service does not say. */
-export const defaultStopMs = 10_000;
-
 export interface TaskDataSources {
   readonly images: ImageFinder;
   readonly runtime: Pick<ContainerRuntime, "logPath" | "reusable">;
@@ -31,13 +28,26 @@ export interface TaskDataSources {
   readonly worker: Pick<Worker, "assigned" | "healthOf"> | undefined;
 }
 
+/** How long a task's container may take to stop. The task is newer than its container, but may be unknown. */
+export function stopTimeoutMsOf(
+  spec: Pick<ContainerSpec, "labels" | "stopGraceMs">,
+  worker: TaskDataSources["worker"],
+): number {
+  const task = taskOf(spec, worker);
+  return task ? stopGracePeriodMs(task.spec) : (spec.stopGraceMs ?? stopGracePeriodMs(null));
+}
+
+function taskOf({ labels }: Pick<ContainerSpec, "labels">, worker: TaskDataSources["worker"]) {
+  return worker?.assigned().task.get(labels["com.docker.swarm.task.id"] ?? "");
+}
+
 /** A task's container as the API shows it. */
 export function taskContainerData(
   info: ContainerInfo,
   spec: Omit<ContainerSpec, "files">,
   { images, runtime, networks, overlay, worker }: TaskDataSources,
 ): ContainerData {
-  const task = worker?.assigned().task.get(info.labels["com.docker.swarm.task.id"] ?? "");
+  const task = taskOf(info, worker);
   const container = task?.spec?.container;
   const image = imageOfContainer(spec, images);
   const health = worker?.healthOf(info.id);
@@ -62,7 +72,7 @@ export function taskContainerData(
     readOnly: spec.readOnly,
     init: spec.init,
     stopSignal: spec.stopSignal,
-    stopTimeoutMs: durationMs(container?.stopGracePeriod ?? null, defaultStopMs),
+    stopTimeoutMs: stopTimeoutMsOf(spec, worker),
     createdAtMs: info.createdAtMs,
     state: info.state,
     pid: info.state === "exited" ? 0 : info.pid,

@@ -72,6 +72,23 @@ describe("the data directory of a database", function () {
     assert.equal(await inside("shop_queue", "cat /data/dump.rdb"), "saved");
   });
 
+  it("has a minute to be saved, which a restart or a client's defaults do not change", async () => {
+    const project = (more = {}) => files({ db: { image: "store:17", deploy, ...more } });
+    const slow = new DeployProject(cluster.first, "slow", project());
+    const stopTimeout = async () => {
+      const [container] = await cluster.containersOf("slow_db");
+      return Number(await run(`inspect --format {{.Config.StopTimeout}} ${container?.id}`));
+    };
+    await slow.skep("deploy");
+    assert.equal(await stopTimeout(), 60);
+    await run("service restart slow_db");
+    const before = await taskOf("slow_db");
+    slow.write(project({ stop_grace_period: "10s" }));
+    assert.doesNotMatch(await slow.skep("deploy --on-undo refuse"), /by hand/);
+    await until("the new period", 30_000, async () => (await stopTimeout()) === 10);
+    assert.equal((await taskOf("slow_db"))?.ID, before?.ID);
+  });
+
   it("gets no volume in the plain Redis of Swarm's commands", async () => {
     await run(`service create ${quick} --name cache queue:8`);
     await inside("cache", "echo saved > /data/dump.rdb");
