@@ -30,8 +30,10 @@ export function canUseFeature(view: StoreView, feature: Feature): boolean {
   return managersWithout(view, feature).length === 0;
 }
 
-function managersWithout(view: StoreView, { name }: Feature): string[] {
-  if (view.cluster()?.features.includes(name)) return [];
+/** The hostnames of the managers that keep the cluster from using the feature. */
+export function managersWithout(view: Pick<StoreView, "all">, { name }: Feature): string[] {
+  const [cluster] = view.all("cluster");
+  if (cluster?.features.includes(name)) return [];
   // A manager that is still joining has no description, and is demoted if it turns out to lack the feature.
   return [...view.all("node")]
     .filter((node) => isManager(node) && node.description && !hasFeature(node.description, name))

@@ -1,11 +1,14 @@
 import { posix } from "node:path";
+import { skepVersion } from "../../../base/version.ts";
 import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
+import { managersWithout } from "../../../manager/features/use-feature.ts";
 import { lacksImageTraits, withImageTraits } from "../../../model/database.ts";
+import { persistentFolders } from "../../../model/features/features.ts";
 import { reportedTraitsOf } from "../../../model/images/held-images.ts";
-import { managedFoldersOf } from "../../../model/mounts/managed-paths.ts";
+import { hasComposeSemantics, managedFoldersOf } from "../../../model/mounts/managed-paths.ts";
 import { volumePolicyOf } from "../../../model/mounts/volume-policy.ts";
 import { projectPathsOf } from "../../../model/project-files.ts";
 import { withReason } from "../../../model/reasons.ts";
@@ -13,7 +16,7 @@ import { isJob } from "../../../model/service-mode.ts";
 import { sameTaskSpec } from "../../../model/specs/same-specs.ts";
 import { timestampMs } from "../../../model/time.ts";
 import { type TaskOfSlot, taskOfSlot } from "../../../model/volumes/task-volumes.ts";
-import { type ClusterImageInventory, inventoryNameOf } from "./image-inventory.ts";
+import { inventoryNameOf } from "./image-inventory.ts";
 import type { TagContext } from "./tag-claims.ts";
 
 /** How long after a task starts the warning is also shown as its error. */
@@ -29,7 +32,7 @@ export function unmountedVolumeWarnings(
 ): string[] {
   const { spec, previousSpec } = service;
   if (isJob(service) || sameTaskSpec(spec?.task, previousSpec?.task)) return [];
-  return warningsOf(taskOfSlot(service, 1), [...view.all("node")], imageInventory);
+  return warningsOf({ view, imageInventory }, taskOfSlot(service, 1), [...view.all("node")]);
 }
 
 /**
@@ -43,7 +46,7 @@ export function withUnmountedVolumeNote(
   const { status } = task;
   if (status?.state !== "RUNNING" || status.err !== "" || task.jobIteration !== null) return task;
   const node = view.get("node", task.nodeId);
-  const warnings = node === undefined ? [] : warningsOf(task, [node], imageInventory);
+  const warnings = node === undefined ? [] : warningsOf({ view, imageInventory }, task, [node]);
   if (warnings.length === 0) return task;
   const message = `warning: ${warnings.join("; ")}`;
   const isNew = status.timestamp !== null && nowMs - timestampMs(status.timestamp) < asErrorMs;
@@ -76,9 +79,9 @@ export function lossWarning(imageVolume: string, mounts: readonly Mount[]): stri
 }
 
 function warningsOf(
+  { view, imageInventory }: Pick<TagContext, "view" | "imageInventory">,
   task: TaskOfSlot,
   nodes: readonly Node[],
-  imageInventory: ClusterImageInventory,
 ): string[] {
   const { spec } = task;
   const { image = "", mounts = [] } = spec?.container ?? {};
@@ -91,8 +94,16 @@ function warningsOf(
   const traits = lacksImageTraits({ task: spec }) && reportedTraitsOf(nodes, image);
   const service = { task: spec, annotations: task.serviceAnnotations };
   const classified = traits ? withImageTraits(service, traits).task : spec;
-  const covered = [...projectPathsOf(spec), ...managedFoldersOf(classified, paths)];
-  return [...new Set(paths)]
+  const managed = managedFoldersOf(classified, paths);
+  const covered = [...projectPathsOf(spec), ...managed];
+  const losses = [...new Set(paths)]
     .filter((path) => !covered.includes(posix.resolve("/", path)))
     .flatMap((path) => lossWarning(path, mounts) ?? []);
+  const needsFeature = managed.length > 0 && !hasComposeSemantics(spec);
+  const outdated = needsFeature ? managersWithout(view, persistentFolders) : [];
+  if (outdated.length === 0) return losses;
+  return [
+    ...losses,
+    `data in ${managed.join(", ")} persists only under a leader with Skep ${skepVersion}: upgrade ${outdated.join(", ")}`,
+  ];
 }

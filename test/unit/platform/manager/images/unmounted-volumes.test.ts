@@ -1,16 +1,21 @@
 import assert from "node:assert/strict";
 import type { MountInput } from "../../../../../src/gen/skep/Mount.ts";
+import { featureNames } from "../../../../../src/model/features/features.ts";
 import { toTimestamp } from "../../../../../src/model/time.ts";
 import { ClusterImageInventory } from "../../../../../src/platform/manager/images/image-inventory.ts";
 import {
   lossWarning,
+  unmountedVolumeWarnings,
   withUnmountedVolumeNote,
 } from "../../../../../src/platform/manager/images/unmounted-volumes.ts";
 import { aNode, aTask, aTaskSpec } from "../../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../../support/fakes/memory-proposer.ts";
+import { aHost, aNamedService, stateWith } from "../../../../support/fakes/states.ts";
+import { table } from "../../../../support/tables.ts";
 
 const named = (target: string): MountInput => ({ type: "VOLUME", source: "data", target });
 const anonymous: MountInput = { type: "VOLUME", target: "/db/data" };
+const volumes = ["/var/lib/postgresql/data"];
 const tmpfs = (target: string): MountInput => ({ type: "TMPFS", target });
 
 describe("the warning about an image's VOLUME /db/data/", () => {
@@ -63,3 +68,28 @@ describe("a running task whose image has a VOLUME", () => {
     assert.deepEqual(noted(1_000, { jobIteration: { index: 0 } }), ["started", ""]);
   });
 });
+
+table(
+  "the warning about a database without a named volume",
+  (features: readonly string[]) => {
+    const image = { id: "sha256:1", tags: [{ name: "postgres:17" }], volumes, traits: { volumes } };
+    const node = aHost(
+      1,
+      { images: { images: [image] }, features: [...features] },
+      { role: "MANAGER" },
+    );
+    const service = aNamedService("db", {
+      task: aTaskSpec({ container: { image: "postgres:17" } }),
+    });
+    const context = {
+      view: stateWith({ node: [node] }),
+      imageInventory: new ClusterImageInventory(),
+      nowMs: 0,
+    };
+    return unmountedVolumeWarnings(context, service).join();
+  },
+  {
+    "is not given if all managers keep its data": [featureNames, ""],
+    "names a manager that would not": [[], /persists only under a leader .* upgrade host1$/],
+  },
+);
