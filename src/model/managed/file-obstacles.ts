@@ -1,3 +1,4 @@
+import type { Node } from "../../gen/skep/Node.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { fileVolumesOf, sharedFileNamesOf } from "../mounts/file-volumes.ts";
@@ -10,6 +11,11 @@ import { mustSpreadReplicas } from "../volumes/sharing.ts";
 import { taskOfSlot } from "../volumes/task-volumes.ts";
 import type { VolumeView } from "../volumes/volume-view.ts";
 import { type FileMount, fileMountsOf } from "./file-mounts.ts";
+
+const perNodeText =
+  "it runs on several nodes; constrain it to the node whose version you want, or let it write to a named volume, which each node has for itself";
+const perReplicaText =
+  "each replica has its own copy; give it one replica, which has the version of the first; or let it write to a volume with {{.Task.Slot}} in its name";
 
 /** Why the tasks of a service cannot all use the one copy of a shared project file that has been written. */
 export interface FileObstacle {
@@ -37,14 +43,25 @@ export function isWritten(view: VolumeView, { spec, sharedKey }: FileMount): boo
   return sharedKey !== undefined && hasWrites(view, `${stackOfSpec(spec)}_${sharedKey}`);
 }
 
-/** The paths of the project files of which each replica has its own copy, if any of those has been written. */
-export function filesSplitBySlot(view: VolumeView, service: Service): string[] {
-  const replicas = service.spec?.replicated?.replicas ?? 0;
-  if (replicas < 2 || fileMountsOf(service.spec).length === 0) return [];
-  const written = Array.from({ length: replicas }, (_, index) => taskOfSlot(service, index + 1))
-    .flatMap(fileVolumesOf)
-    .filter(({ isShared, name }) => !isShared && hasWrites(view, name));
-  return [...new Set(written.map(({ path }) => path))];
+/** A written project file that is in volumes of the service's own, one for each replica or node. */
+export function privateSplitOf(
+  view: VolumeView,
+  service: Service,
+): { readonly path: string; readonly text: string } | undefined {
+  const { spec } = service;
+  if (fileMountsOf(spec).length === 0) return undefined;
+  const replicas = spec?.replicated?.replicas ?? 0;
+  const isOnSeveralNodes = isGlobal(service) && nodesOf(view, spec).length > 1;
+  if (replicas < 2 && !isOnSeveralNodes) return undefined;
+  const slots = isOnSeveralNodes ? [0] : Array.from({ length: replicas }, (_, index) => index + 1);
+  const file = slots
+    .flatMap((slot) => fileVolumesOf(taskOfSlot(service, slot)))
+    .find(({ isShared, name }) => !isShared && hasWrites(view, name));
+  return file && { path: file.path, text: isOnSeveralNodes ? perNodeText : perReplicaText };
+}
+
+function nodesOf(view: VolumeView, spec: ServiceSpec | null): Node[] {
+  return [...view.all("node")].filter((node) => constraintsAllow(spec?.task, node));
 }
 
 function hasWrites(view: VolumeView, name: string): boolean {
@@ -60,22 +77,17 @@ function obstacleOf(
   peers: readonly FileMount[],
 ): FileObstacle | undefined {
   const { spec } = mount;
-  const nodesOf = ({ spec: { task } }: FileMount) =>
-    [...view.all("node")].filter((node) => constraintsAllow(task, node));
-  const nodes = nodesOf(mount);
+  const nodes = nodesOf(view, spec);
   if (mustSpreadReplicas({ id: "", spec })) {
     const text =
       "its replicas must run on different nodes; give it one replica, or let its replicas share a node";
     return { mount, others: [], text };
   }
-  if ((isGlobal({ spec }) || isGlobalJob({ spec })) && nodes.length > 1) {
-    const text =
-      "it runs on several nodes; constrain it to one node, or let it write to a named volume, which each node has for itself";
-    return { mount, others: [], text };
-  }
+  if ((isGlobal({ spec }) || isGlobalJob({ spec })) && nodes.length > 1)
+    return { mount, others: [], text: perNodeText };
   // A service that can run nowhere is in nobody's way.
   const apart = peers.filter((peer) => {
-    const theirs = nodesOf(peer);
+    const theirs = nodesOf(view, peer.spec);
     return nodes.length > 0 && theirs.length > 0 && !theirs.some((node) => nodes.includes(node));
   });
   if (apart.length === 0) return undefined;

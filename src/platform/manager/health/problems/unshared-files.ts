@@ -4,7 +4,7 @@ import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import { lastOfEach } from "../../../../base/lists.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
-import { fileObstaclesOf, filesSplitBySlot } from "../../../../model/managed/file-obstacles.ts";
+import { fileObstaclesOf, privateSplitOf } from "../../../../model/managed/file-obstacles.ts";
 import { sharedFileNamesOf } from "../../../../model/mounts/file-volumes.ts";
 import { nameOf } from "../../../../model/object-name.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
@@ -14,20 +14,16 @@ import { problemOf, serviceSubject } from "./problem.ts";
 
 /** Reports a service whose tasks do not all have the same project file. No deploy can foresee the file's first write. */
 export function unsharedFileProblems(view: StoreView, service: Service): Problem[] {
-  const reason = service.pendingDelete ? undefined : splitReasonOf(view, service);
+  const reason = service.pendingDelete
+    ? undefined
+    : (privateSplitOf(view, service) ?? sharedSplitOf(view, service));
   if (reason === undefined) return [];
   const subject = serviceSubject(service);
   const text = `service ${subject.name} does not see all writes to ${reason.path}: ${reason.text}`;
   return [problemOf(subject, "volume", text, "unshared-file")];
 }
 
-function splitReasonOf(view: StoreView, service: Service) {
-  const [path] = filesSplitBySlot(view, service);
-  if (path !== undefined) {
-    const text =
-      "each replica has its own copy; give it one replica, or let it write to a volume with {{.Task.Slot}} in its name";
-    return { path, text };
-  }
+function sharedSplitOf(view: StoreView, service: Service) {
   if (sharedFileNamesOf(service.spec).length === 0) return undefined;
   const specs = [...view.all("service")].flatMap(({ spec, pendingDelete }) =>
     spec && !pendingDelete && stackOfSpec(spec) === stackOfSpec(service.spec) ? spec : [],

@@ -306,6 +306,10 @@ table(
       [everywhere(writer), written(ofFile)],
       /\/conf: it runs on several/,
     ],
+    "is that also without the label, as from an earlier release": [
+      [everywhere(a), written(ofA)],
+      /\/conf: it runs on several/,
+    ],
     "is a copy for each replica": [
       [spread, written(`${ofA}-2`)],
       /\/conf: each replica has its own/,
