@@ -2,12 +2,14 @@ import { serviceLabels } from "../../api/syntax/service-labels.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { hasClaim } from "../../model/claim.ts";
 import { platformAdvice } from "../../model/platform.ts";
+import { mustSpreadReplicas } from "../../model/volumes/sharing.ts";
 import { homeLocationText } from "../../model/volumes/volume-notes.ts";
 import type { VolumeView } from "../../model/volumes/volume-view.ts";
 import type { PinnedTask } from "../filters/pin.ts";
 import { groupKeyOf } from "../node-info.ts";
 import type { Placements, SchedulingPass } from "../scheduling-pass.ts";
 import { keepsFailing } from "../spread.ts";
+import { lastPlaced } from "./anchor.ts";
 import { dataAnchorOf } from "./path-anchor.ts";
 
 const pathRemedy = `bring the node back or change the service; or copy the path to another node, and constrain the service to that; or go on without the data with the label ${serviceLabels.hostPaths}=free`;
@@ -24,10 +26,12 @@ export function* placeWithVolumes(
   anchorOf = dataAnchorOf,
 ): Generator<Placements | undefined> {
   const free: Task[] = [];
+  let isAnchorPending = false;
   for (const task of batch) {
     const anchor = anchorOf(view(), task);
     if (anchor.kind === "wait") {
       const { explanation, heldBy = "volume" } = anchor;
+      isAnchorPending ||= explanation === "" && isNewSpreadSlot(view(), task);
       // During a brief wait, the task keeps its claim on its predecessor's resources.
       const held = { taskId: task.id, nodeId: task.nodeId, generic: task.assignedGenericResources };
       const claim = explanation === "" && hasClaim(task) ? { claim: held } : {};
@@ -55,7 +59,20 @@ export function* placeWithVolumes(
       yield placed;
     }
   }
-  if (free.length > 0) yield* place(free);
+  // Another new replica could take the only node that has the data of the one that waits.
+  const waiting = isAnchorPending ? free.filter((task) => isNewSpreadSlot(view(), task)) : [];
+  if (waiting.length > 0)
+    yield {
+      assignments: [],
+      unplaced: waiting.map(({ id }) => ({ taskId: id, explanation: "", heldBy: "volume" })),
+    };
+  const ready = free.filter((task) => !waiting.includes(task));
+  if (ready.length > 0) yield* place(ready);
+}
+
+function isNewSpreadSlot(view: VolumeView, task: Task): boolean {
+  const service = view.get("service", task.serviceId);
+  return service !== undefined && mustSpreadReplicas(service) && !lastPlaced(view, task);
 }
 
 function* placeAtPreferred(

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { appendFileSync, readFileSync } from "node:fs";
+import { managedVolumeName } from "../../../src/api/syntax/managed-volume.ts";
 import { skep, sorted, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
 import { until } from "../../support/until.ts";
@@ -203,6 +204,34 @@ describe("a project path that several tasks mount", function () {
     await project.skep(deploy);
     await until("no problem", waitMs, async () => !/does not see/.test(await status()));
     await untilReads("agent", "/app.conf", "agent;task;");
+  });
+
+  it("keeps its node free for the only replica that has written it", async () => {
+    const apart = "replicas: 2, placement: { max_replicas_per_node: 1 }";
+    project = new DeployProject(cluster.first, "slots", {
+      "app.conf": "project;",
+      ...composeFile({ web: service("./app.conf:/app.conf", apart) }),
+    });
+    const volume = managedVolumeName("slots", "web", "/app.conf", 2);
+    await project.skep(deploy);
+    await skep(
+      cluster.first,
+      "service",
+      "exec",
+      "slots_web.2",
+      "sh",
+      "-c",
+      "printf 'two;' >>/app.conf",
+    );
+    await untilRecorded();
+    // One of the two nodes is the first choice of the other replica.
+    for (const host of ["h1", "h2"]) {
+      await project.skep("stack rm --no-detach slots");
+      if (!new RegExp(`${volume} .* ${host}`).test(await project.skep("volume ls --cluster")))
+        await project.skep(`volume move ${volume} ${host}`);
+      await project.skep(deploy);
+      await untilReads("web", "/app.conf", "project;", "project;two;");
+    }
   });
 
   it("fails a deploy whose edit meets that of a task, until a label chooses a side", async () => {
