@@ -1,7 +1,9 @@
 import type { NodeInput } from "../../../src/gen/skep/Node.ts";
 import type { TaskInput } from "../../../src/gen/skep/Task.ts";
+import { SchedulingPass } from "../../../src/scheduler/scheduling-pass.ts";
 import { anchorOf, lastPlaced } from "../../../src/scheduler/volumes/anchor.ts";
 import { dataAnchorOf } from "../../../src/scheduler/volumes/path-anchor.ts";
+import { placeWithVolumes } from "../../../src/scheduler/volumes/place-with-volumes.ts";
 import { aTask } from "../../support/fakes/builders.ts";
 import {
   aHolder,
@@ -123,5 +125,34 @@ table(
       { node: { spec: { availability: "DRAIN" } } },
       having({ kind: "free" }),
     ],
+  },
+);
+
+table(
+  "a replica without data, while another waits",
+  (given: { maxReplicasPerNode?: number; explanation?: string; earlier?: TaskInput[] }) => {
+    const { maxReplicasPerNode = 1, explanation = "", earlier = [] } = given;
+    const task = { ...spec, placement: { maxReplicasPerNode } };
+    const view = stateWith({
+      service: [aNamedService("db", { task, replicated: { replicas: 2 } })],
+      task: earlier.map((fields) => aTask({ serviceId: "db", ...fields })),
+    });
+    const batch = [1, 2].map((slot) => ({ ...waiting, id: `slot${slot}`, slot }));
+    const steps = placeWithVolumes(
+      () => view,
+      new SchedulingPass(0),
+      batch,
+      () => [{ assignments: [], unplaced: [] }],
+      (_, { slot }) =>
+        slot === 1 ? { kind: "free", preferred: "" } : { kind: "wait", explanation },
+    );
+    return [...steps].some((step) => step?.unplaced.some(({ taskId }) => taskId === "slot1"));
+  },
+  {
+    "waits too, since it could take that one's node": [{}, true],
+    "does not wait if both may share a node": [{ maxReplicasPerNode: 0 }, false],
+    "does not wait for a fault to end": [{ explanation: "its node is down" }, false],
+    "does not wait if it is a replacement": [{ earlier: [{ slot: 1 }] }, false],
+    "does not wait for a replacement": [{ earlier: [{ slot: 2 }] }, false],
   },
 );
