@@ -4,6 +4,7 @@ import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import { type FileMount, fileMountsOf } from "../../../../model/managed/file-mounts.ts";
 import { fileObstaclesOf, isWritten } from "../../../../model/managed/file-obstacles.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
+import { isGlobal } from "../../../../model/service-mode.ts";
 import { hasDataOnSeveralNodes } from "../../../../model/volumes/sharing.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 
@@ -28,7 +29,7 @@ export function checkSharedFiles(view: StoreView, edit: SpecEdit): void {
         old.mount.sharedKey === mount.sharedKey &&
         others.every((name) => old.others.includes(name)),
     );
-    if (isOld || returnsToSplitFile(view, edit, mount)) continue;
+    if (isOld || mayBeSplit(view, edit, mount)) continue;
     if (edit.isWholeStack || others.length === 0)
       throw failedPrecondition(
         `service ${mount.service} would not see what tasks write to ${mount.path}: ${text}`,
@@ -37,12 +38,15 @@ export function checkSharedFiles(view: StoreView, edit: SpecEdit): void {
   if (edit.isWholeStack) checkSkipped(view, edit);
 }
 
-// After a stack's removal, only the copies tell how its services ran. Those of a global service have no home.
-function returnsToSplitFile(view: StoreView, { before }: SpecEdit, mount: FileMount): boolean {
-  if (before.flatMap(fileMountsOf).some(({ sharedKey }) => sharedKey === mount.sharedKey))
-    return false;
+function mayBeSplit(view: StoreView, { before, after }: SpecEdit, mount: FileMount): boolean {
+  const mountsIn = (specs: readonly ServiceSpec[]) =>
+    specs.flatMap(fileMountsOf).filter(({ sharedKey }) => sharedKey === mount.sharedKey);
+  // A global service that has the file to itself has never had one valid copy.
+  if (isGlobal(mount) && mountsIn(after).every(({ service }) => service === mount.service))
+    return true;
+  // After a stack's removal, only the copies tell how its services ran.
   const name = `${stackOfSpec(mount.spec)}_${mount.sharedKey}`;
-  return hasDataOnSeveralNodes(view, name) || !view.volumesNamed(name).some(({ home }) => home);
+  return mountsIn(before).length === 0 && hasDataOnSeveralNodes(view, name);
 }
 
 // A service that replaces the file gets a new one in the volume, while one that is skipped goes on with the old one.

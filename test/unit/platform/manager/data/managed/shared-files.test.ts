@@ -252,9 +252,10 @@ table(
       ],
       accepted,
     ],
-    "may not let a lone global service spread": [
+    "may leave the file to a global service": [[[], [everywhere(writer)]], accepted],
+    "may let that service spread again": [
       [[on(everywhere(writer), 1)], [everywhere(writer)]],
-      refused(/shop_a .* several nodes/),
+      accepted,
     ],
     "may not spread the replicas": [[[writer], [spreading(writer)]], refused(/different nodes/)],
     "may not part them": [
@@ -275,14 +276,13 @@ table(
 );
 
 table(
-  "a global service that is deployed on the written file of a removed stack",
+  "a global reader that is deployed on the written file of a removed stack",
   (state: State) => {
     const view = stateWith({ node: [aHolder(1, [copy]), aHolder(2, [])], ...state });
-    const after = [everywhere(writer)].flatMap(({ spec }) => spec ?? []);
+    const after = [writer, everywhere(other)].flatMap(({ spec }) => spec ?? []);
     checkSharedFiles(view, { before: [], after, isWholeStack: true });
   },
   {
-    "returns to copies without a home": [{}, accepted],
     "returns to copies on several nodes": [
       { ...written(ofFile), node: [aHolder(1, [copy]), aHolder(2, [copy])] },
       accepted,
