@@ -142,6 +142,19 @@ describe("the data directory of a database", function () {
     assert.equal(await inside("solo", "cat $PGDATA/rows"), "row");
   });
 
+  it("and its time to stop are the running task's once a label makes it a database", async () => {
+    await run(`service create ${quick} --name declared wiki:1`);
+    await inside("declared", "echo page > /pages/one");
+    const [container] = await cluster.containersOf("declared");
+    await run("service update --label-add skep.database=true declared");
+    await until("a minute to stop", 30_000, async () =>
+      /60/.test(await run(`inspect --format {{.Config.StopTimeout}} ${container?.id}`)),
+    );
+    assert.equal((await taskOf("declared"))?.ID, container?.taskId);
+    await run("service restart declared");
+    assert.equal(await inside("declared", "cat /pages/one"), "page");
+  });
+
   it("stays mounted when the service stops counting as a database", async () => {
     await run(`service create ${quick} --name relabelled store:17`);
     await inside("relabelled", "echo row > $PGDATA/rows");

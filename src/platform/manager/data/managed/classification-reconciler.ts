@@ -1,17 +1,21 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Service } from "../../../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import type { Task } from "../../../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../../../gen/skep/TaskSpec.ts";
 import { hasEnded } from "../../../../manager/orchestrator/task-queries.ts";
 import { classifiedTask } from "../../../../model/classified-task.ts";
-import { lacksImageTraits, withImageTraits } from "../../../../model/database.ts";
+import { isDatabase, lacksImageTraits, withImageTraits } from "../../../../model/database.ts";
 import { reportedTraitsOf } from "../../../../model/images/held-images.ts";
 import { isJob } from "../../../../model/service-mode.ts";
+import { sameContainer } from "../../../../model/specs/same-specs.ts";
 import type { Decision, Reconciler } from "../../../../store/reconcile-loop.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 
 /**
  * Classifies a service and its tasks again once a node reports the image that could not be inspected when the spec was
- * accepted. Comparisons of specs ignore the classification, so this replaces no task. The keys are service ids.
+ * accepted, and the running tasks of a service that a label has made a database. Comparisons of specs ignore the
+ * classification, so this replaces no task. The keys are service ids.
  */
 export const classificationReconciler: Reconciler = {
   name: "classification",
@@ -51,11 +55,19 @@ function planClassification(view: StoreView, service: Service): Decision["change
       !spec.task?.database?.image &&
       task.spec?.container?.image === spec.task?.container?.image;
     const ofTask = hasEnded(task) || isSettled ? undefined : missingTraitsOf(task.spec);
-    const classified = ofTask ? classifiedTask(task, ofTask) : task;
+    const classified = withServiceLabel(ofTask ? classifiedTask(task, ofTask) : task, spec);
     return differs(classified.spec, task.spec) ? classified : [];
   });
   return [
     ...(isChanged ? [(tx: Transaction) => tx.update("service", { ...service, spec })] : []),
     ...tasks.map((task) => (tx: Transaction) => tx.update("task", task)),
   ];
+}
+
+// A task has the labels that its service had when it was created.
+function withServiceLabel(task: Task, spec: ServiceSpec): Task {
+  if (!task.spec || task.spec.database?.isDatabase || !isDatabase(spec) || hasEnded(task))
+    return task;
+  const database = spec.task?.database ?? null;
+  return sameContainer(task.spec, spec.task) ? { ...task, spec: { ...task.spec, database } } : task;
 }
