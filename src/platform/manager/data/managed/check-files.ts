@@ -4,7 +4,7 @@ import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import { type FileMount, fileMountsOf } from "../../../../model/managed/file-mounts.ts";
 import { fileObstaclesOf, isWritten } from "../../../../model/managed/file-obstacles.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
-import { isGlobal } from "../../../../model/service-mode.ts";
+import { isGlobal, isGlobalJob } from "../../../../model/service-mode.ts";
 import { hasDataOnSeveralNodes } from "../../../../model/volumes/sharing.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 
@@ -42,8 +42,8 @@ function mayBeSplit(view: StoreView, { before, after }: SpecEdit, mount: FileMou
   const mountsIn = (specs: readonly ServiceSpec[]) =>
     specs.flatMap(fileMountsOf).filter(({ sharedKey }) => sharedKey === mount.sharedKey);
   // A global service that has the file to itself has never had one valid copy.
-  if (isGlobal(mount) && mountsIn(after).every(({ service }) => service === mount.service))
-    return true;
+  const isPerNode = isGlobal(mount) || isGlobalJob(mount);
+  if (isPerNode && mountsIn(after).every(({ service }) => service === mount.service)) return true;
   // After a stack's removal, only the copies tell how its services ran.
   const name = `${stackOfSpec(mount.spec)}_${mount.sharedKey}`;
   return mountsIn(before).length === 0 && hasDataOnSeveralNodes(view, name);

@@ -253,7 +253,11 @@ table(
       accepted,
     ],
     "may leave the file to a global service": [[[], [everywhere(writer)]], accepted],
-    "may let that service spread again": [
+    "may leave it to a global job": [
+      [[], [withSpec(writer, { replicated: null, globalJob: {} })]],
+      accepted,
+    ],
+    "may let a lone global service spread again": [
       [[on(everywhere(writer), 1)], [everywhere(writer)]],
       accepted,
     ],
