@@ -27,7 +27,13 @@ export interface TransferContext {
 export interface TransferPlan
   extends Pick<
     VolumeTransfer,
-    "source" | "diskBytes" | "backupAt" | "isFailover" | "allowsMetadataLoss" | "automatic"
+    | "source"
+    | "diskBytes"
+    | "backupAt"
+    | "isFailover"
+    | "givesUpHost"
+    | "allowsMetadataLoss"
+    | "automatic"
   > {
   readonly id: string;
   readonly kind: TransferKind;
