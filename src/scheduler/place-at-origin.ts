@@ -3,12 +3,13 @@ import { mayHaveStorage } from "../model/volumes/task-volumes.ts";
 import type { VolumeView } from "../model/volumes/volume-view.ts";
 import { acceptsTasks } from "./filters/ready.ts";
 import { groupKeyOf } from "./node-info.ts";
-import type { Assignment, Placements, SchedulingPass } from "./scheduling-pass.ts";
+import type { Assignment, Placements, SchedulingPass, Unplaced } from "./scheduling-pass.ts";
 import { keepsFailing } from "./spread.ts";
 import { fencedAnchorOf } from "./volumes/database-fence.ts";
 
 /**
- * Places tasks on their origin, the node that their slot had before a failover, if possible. Returns the other tasks.
+ * Places tasks on their origin, the node that their slot had before a failover, if possible. Returns the tasks that may
+ * go elsewhere.
  */
 export function* placeAtOrigins(
   view: () => VolumeView,
@@ -17,15 +18,17 @@ export function* placeAtOrigins(
 ): Generator<Placements, readonly Task[]> {
   if (!batch.some(({ origin }) => origin)) return batch;
   const assignments: Assignment[] = [];
+  const unplaced: Unplaced[] = [];
   const others: Task[] = [];
   for (const task of batch) {
     const nodeId = usableOriginOf(view(), pass, task);
-    const [assignment] = nodeId ? pass.placePreassigned({ ...task, nodeId }).assignments : [];
-    if (assignment) assignments.push(assignment);
+    const placed = nodeId ? pass.placePreassigned({ ...task, nodeId }) : undefined;
+    if (placed?.assignments.length) assignments.push(...placed.assignments);
+    else if (placed && replacesRunningTask(view(), task)) unplaced.push(...placed.unplaced);
     else others.push(task);
   }
   if (assignments.length > 0) pass.sortAgain();
-  yield { assignments, unplaced: [] };
+  yield { assignments, unplaced };
   return others;
 }
 
@@ -45,6 +48,13 @@ export function dataAllowsOrigin(view: VolumeView, task: Task): boolean {
   const prefersOtherNode =
     preferred !== undefined && preferred.id !== origin.nodeId && acceptsTasks(preferred);
   return !prefersOtherNode;
+}
+
+/** Whether the task exists only to move a slot back, so that any other node would gain nothing. */
+function replacesRunningTask(view: VolumeView, { serviceId, slot, origin }: Task): boolean {
+  const isLeaving = (other: Task) =>
+    other.origin?.phase === "ORIGIN_LEAVING" && other.desiredState === "RUNNING";
+  return origin?.phase === "ORIGIN_FAILBACK" && view.tasksOfSlot(serviceId, slot).some(isLeaving);
 }
 
 function usableOriginOf(view: VolumeView, pass: SchedulingPass, task: Task): string | undefined {

@@ -64,6 +64,8 @@ describe("partial failures in a simulated cluster", function () {
 
   for (const [from, name] of [
     [99, "give a task the memory back that replacements have taken"],
+    [145, "let a replica move back whose first attempt has lost its room to another task"],
+    [366, "let replicas swap back between two full nodes"],
     [476, "let an update go on whose successors have all claimed places on one node"],
   ] as const) {
     it(name, async () => {

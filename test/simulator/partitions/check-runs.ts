@@ -109,6 +109,7 @@ export class RunCheck {
     const runs = ground.runsOfSlot(run.task);
     const other = runs.findLast(({ end }) => !end || end === "completed");
     if (other === undefined && this.#makesRoom(run)) world.count("replacement preempted");
+    else if (other === undefined && this.#swapsBack(run)) world.count("replicas swapped back");
     else if (other === undefined)
       world.report(`${runName(run)} is stopped, though it was healthy, and alone in its slot`);
     else if (other.hungAtMs && !ground.away.has(other.host))
@@ -116,6 +117,22 @@ export class RunCheck {
     else if (runs[0] === run && !other.end)
       world.report(`${runName(run)} is stopped, though it was the healthy original`);
     else world.count("one of a pair stopped");
+  }
+
+  /** Whether the run's slot has traded hosts with another, and its service has another replica meanwhile. */
+  #swapsBack({ task, host }: Run): boolean {
+    const { ground } = this.#witness;
+    const formerHosts = ground
+      .runsOfSlot(task)
+      .flatMap((one) => (one.host === host ? [] : one.host));
+    const hasTraded = (earlier: Run) =>
+      earlier.host === host &&
+      earlier.end !== undefined &&
+      slotName(earlier.task) !== slotName(task) &&
+      ground.runsOfSlot(earlier.task).some((one) => formerHosts.includes(one.host));
+    const hasSibling = ground.running(task.serviceId).length > 0;
+    const hasBooted = this.#witness.hosts.some(({ name, boots }) => name === host && boots > 0);
+    return reservedBytesOf(task.spec) > 0 && hasBooted && hasSibling && ground.runs.some(hasTraded);
   }
 
   /** Whether the run has taken the memory of a slot that was on its host before, and runs nowhere now. */

@@ -46,7 +46,7 @@ const pollMs = 2_000;
 export function planFailbacks(view: StoreView, tasks: readonly Task[], nowMs: number): Action[] {
   // Tasks already moving back. They will need capacity on their origin nodes, but have not reserved it yet.
   const returning = tasks.filter(({ origin }) => origin?.phase === "ORIGIN_LEAVING");
-  const actions = returning.flatMap((task) => cancelIfFailed(view, task));
+  const actions = returning.flatMap((task) => cancelIfFailed(view, task, nowMs));
   for (const task of tasks) {
     const { origin, id: taskId, serviceId } = task;
     const node = view.get("node", task.nodeId);
@@ -61,7 +61,7 @@ export function planFailbacks(view: StoreView, tasks: readonly Task[], nowMs: nu
     const isSiblingMoving = returning.some((other) => other.serviceId === serviceId);
     if (isSiblingMoving || !shouldFailBack(view, task, origin, nowMs)) {
       actions.push({ kind: "wakeAt", atMs: expiryMs });
-    } else if (canFailBack(view, task, returning, nowMs)) {
+    } else if (canReturnOrSwap(view, task, returning, nowMs)) {
       actions.push(...failBack(view, task, nowMs));
       returning.push(task);
     } else {
@@ -83,12 +83,13 @@ export function failBack(view: StoreView, task: Task, nowMs: number): Action[] {
   return mayRunTwice(service) ? [move] : [move, { kind: "interrupt", taskId: task.id }];
 }
 
-/** Whether a successor can take over on the task's origin now. */
+/** Whether a successor can take over on the task's origin now, or could if the tasks in `without` were not there. */
 export function canFailBack(
   view: StoreView,
   task: Task,
   returning: readonly Task[],
   nowMs: number,
+  without: readonly Task[] = [],
 ): boolean {
   const service = view.get("service", task.serviceId);
   const [node, target] = [task.nodeId, task.origin?.nodeId ?? ""].map((id) => view.get("node", id));
@@ -104,8 +105,49 @@ export function canFailBack(
   const origin = { nodeId: target.id, phase: "ORIGIN_FAILBACK", sinceMs: nowMs } as const;
   return (
     dataAllowsOrigin(view, { ...task, origin }) &&
-    fitsOnTarget(view, task, target, returning, nowMs)
+    fitsOnTarget(view, task, target, { returning, without }, nowMs)
   );
+}
+
+/**
+ * The tasks on the task's origin that can return to their own origin only once this one has left it. Neither side can
+ * move first, so the task's successor may preempt them. Since that stops healthy tasks, it happens only in a cold start,
+ * and while both services have another running replica.
+ */
+export function swapPartnersOf(view: StoreView, task: Task, nowMs: number): Task[] {
+  if (!isColdStart(view, task, nowMs)) return [];
+  const hasRunningSibling = ({ serviceId, slot }: Task, besides: readonly Task[]) =>
+    view
+      .tasksOfService(serviceId)
+      .some((other) => other.slot !== slot && isSettled(other) && !besides.includes(other));
+  const partners = view
+    .tasksOfNode(task.origin?.nodeId ?? "")
+    .filter(
+      (other) =>
+        other.origin?.nodeId === task.nodeId &&
+        isSettled(other) &&
+        shouldFailBack(view, other, other.origin, nowMs) &&
+        !canFailBack(view, other, [], nowMs) &&
+        canFailBack(view, other, [], nowMs, [task]),
+    );
+  if (partners.length === 0 || !hasRunningSibling(task, partners)) return [];
+  return partners.filter((partner) => hasRunningSibling(partner, partners));
+}
+
+function isSettled(task: Task): boolean {
+  return shouldRun(task) && !task.moving && observedState(task) === "RUNNING";
+}
+
+function canReturnOrSwap(
+  view: StoreView,
+  task: Task,
+  returning: readonly Task[],
+  nowMs: number,
+): boolean {
+  if (canFailBack(view, task, returning, nowMs)) return true;
+  // A move that is under way may free the capacity, or may be the other half of this swap.
+  const partners = returning.length === 0 ? swapPartnersOf(view, task, nowMs) : [];
+  return partners.length > 0 && canFailBack(view, task, [], nowMs, partners);
 }
 
 /** Whether the target node is healthy, and has capacity for the task beside the others that are returning there. */
@@ -113,10 +155,10 @@ function fitsOnTarget(
   view: StoreView,
   task: Task,
   target: Node,
-  returning: readonly Task[],
+  { returning, without }: Readonly<Record<"returning" | "without", readonly Task[]>>,
   nowMs: number,
 ): boolean {
-  const tasksOnTarget = view.tasksOfNode(target.id);
+  const tasksOnTarget = view.tasksOfNode(target.id).filter((other) => !without.includes(other));
   const slotTasksOnTarget = ({ serviceId, slot }: Task) =>
     tasksOnTarget.filter((other) => other.serviceId === serviceId && other.slot === slot);
   if (slotTasksOnTarget(task).some((other) => !hasEnded(other) || hasJustFailed(other, nowMs)))
@@ -144,8 +186,11 @@ function mayRunTwice(service: Service): boolean {
   return !writesToMounts(spec) && (isRouted(spec) || Boolean(spec?.endpoint?.ports.length));
 }
 
-/** Cancels the move if the successor failed or was not placed on the origin. This uses no restart attempts. */
-function cancelIfFailed(view: StoreView, task: Task): Action[] {
+/**
+ * Cancels the move if the successor failed or was not placed on the origin. This uses no restart attempts. If another
+ * task has taken the capacity there first, the task keeps its origin and waits for the next chance.
+ */
+function cancelIfFailed(view: StoreView, task: Task, nowMs: number): Action[] {
   const successors = view
     .tasksOfSlot(task.serviceId, task.slot)
     .filter(
@@ -156,7 +201,15 @@ function cancelIfFailed(view: StoreView, task: Task): Action[] {
   const hasFailedToReturn = (successor: Task) =>
     hasEnded(successor) || fitsNowhere(successor) || isPlacedElsewhere(successor);
   if (!successors.some(hasFailedToReturn)) return [];
-  return [{ kind: "setOrigin", taskId: task.id, origin: undefined }, ...removeTasks(successors)];
+  const { id: taskId } = task;
+  const cancel: Action[] = [
+    { kind: "setOrigin", taskId, origin: undefined },
+    ...removeTasks(successors),
+  ];
+  // If the move still seems possible, the same attempt would repeat at once.
+  if (!successors.every(fitsNowhere) || canReturnOrSwap(view, task, [], nowMs)) return cancel;
+  const origin = { ...must(task.origin, "an origin"), phase: "ORIGIN_INHERITED" } as const;
+  return [...cancel, { kind: "setOrigin", taskId, origin }];
 }
 
 // There is no failback after only a single host has rebooted, because that host may well fail again.
@@ -164,11 +217,9 @@ function shouldFailBack(view: StoreView, task: Task, origin: Origin, nowMs: numb
   const target = view.get("node", origin.nodeId);
   if (!target || target.id === task.nodeId || !acceptsTasks(target)) return false;
   if (origin.phase === "ORIGIN_FAILBACK") return false; // The task is itself the result of a failback.
-  const isColdStart = [target, view.get("node", task.nodeId)].every((node) =>
-    hasJustRestarted(node, nowMs),
-  );
+  const isCold = isColdStart(view, task, nowMs);
   const hasPartitionHealed = origin.phase === "ORIGIN_RECONNECTED";
-  if (!isColdStart && !hasPartitionHealed) return false;
+  if (!isCold && !hasPartitionHealed) return false;
   const replicasOn = (nodeId: string) =>
     view
       .tasksOfNode(nodeId)
@@ -177,8 +228,14 @@ function shouldFailBack(view: StoreView, task: Task, origin: Origin, nowMs: numb
   // At a surplus of 1, a move leaves the replicas as evenly spread as before. From 2, it improves the spread. If the
   // particular node does not matter, only an improvement is worth a restart.
   const prefersOrigin =
-    isColdStart || hasLocalData(task, target) || Boolean(task.spec?.placement?.preferences.length);
+    isCold || hasLocalData(task, target) || Boolean(task.spec?.placement?.preferences.length);
   return surplus >= (prefersOrigin ? 1 : 2);
+}
+
+function isColdStart(view: StoreView, { nodeId, origin }: Task, nowMs: number): boolean {
+  return [nodeId, origin?.nodeId ?? ""].every((id) =>
+    hasJustRestarted(view.get("node", id), nowMs),
+  );
 }
 
 function hasLocalData(task: Task, node: Node): boolean {

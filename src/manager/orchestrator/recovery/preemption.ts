@@ -28,7 +28,7 @@ import {
   runningAtMs,
   shouldRun,
 } from "../task-queries.ts";
-import { canFailBack, failBack } from "./failback.ts";
+import { canFailBack, failBack, swapPartnersOf } from "./failback.ts";
 
 /** A plan that lets an unschedulable task reclaim the capacity that its slot previously had. */
 export interface Preemption {
@@ -50,8 +50,8 @@ export function lacksCapacity(task: Task): boolean {
 /**
  * Reclaims a slot's previous capacity on a node from the tasks that were placed there since. A pinned task (one that
  * can run on no other node) may always preempt. An unpinned task may preempt only on its origin (its node before a
- * failover), and only victims that lose nothing by it. New services, and those that request more than before, never
- * preempt. Returns undefined if the task must wait.
+ * failover), and only victims that lose nothing by it. While its predecessor still runs, it may preempt only in a swap.
+ * New services, and those that request more than before, never preempt. Returns undefined if the task must wait.
  */
 export function planPreemption(view: StoreView, task: Task, nowMs: number): Preemption | undefined {
   const predecessors = placedBefore(view, task);
@@ -62,8 +62,9 @@ export function planPreemption(view: StoreView, task: Task, nowMs: number): Pree
     (observedState(predecessor) === "REJECTED" && !hasStarted(predecessor))
   )
     return undefined;
-  if (predecessors.some(shouldRun) || !sameTaskRequirements(predecessor.spec, task.spec))
-    return undefined;
+  const running = predecessors.filter(shouldRun);
+  if (running.some(({ origin }) => origin?.phase !== "ORIGIN_LEAVING")) return undefined;
+  if (!sameTaskRequirements(predecessor.spec, task.spec)) return undefined;
   // The anchor says whether the task's data pins it to a node, or is not available yet.
   const anchor = dataAnchorOf(view, task);
   const waitsForData = anchor.kind === "wait" || handoverWaitOf(view, task) !== undefined;
@@ -97,8 +98,11 @@ export function planPreemption(view: StoreView, task: Task, nowMs: number): Pree
       !wasEstablishedOn(placedBefore(view, holder).at(-1), node)
     );
   };
+  const partnerIds = running.flatMap((one) => swapPartnersOf(view, one, nowMs)).map(({ id }) => id);
   const candidates = info.holders.filter(
-    (holder) => isPreemptible(holder, node) && mustYield(holder),
+    (holder) =>
+      isPreemptible(holder, node) &&
+      (running.length > 0 ? partnerIds.includes(holder.id) : mustYield(holder)),
   );
   // Preemption must be both necessary and sufficient.
   if (pipeline.fits(info) || !pipeline.fits(nodeAfterEvicting(candidates))) return undefined;

@@ -1,5 +1,5 @@
 import type { NodeInput } from "../../../../src/gen/skep/Node.ts";
-import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
+import type { Task, TaskInput } from "../../../../src/gen/skep/Task.ts";
 import { nodesOf } from "../../../../src/manager/orchestrator/node-list.ts";
 import { originAfter } from "../../../../src/manager/orchestrator/origin.ts";
 import { planFailbacks } from "../../../../src/manager/orchestrator/recovery/failback.ts";
@@ -74,6 +74,19 @@ table(
 );
 
 const startsFirst = aServiceSpec({ update: { order: "START_FIRST" } });
+/** Fills node2, its slot was on node1, and another replica of its service runs. */
+const swapped = (given: TaskInput = {}) => [
+  old(5, displaced, reserving(5), {
+    ...{ serviceId: "db", nodeId: "node2", origin: { nodeId: "node1" } },
+    ...given,
+  }),
+  old(6, { serviceId: "db", nodeId: "node2" }),
+];
+const swapping = (...task: Task[]) => ({
+  service: [aService({ spec: startsFirst }), aNamedService("db")],
+  task,
+});
+const large = old(1, displaced, reserving(5));
 const successor = (given: TaskInput) =>
   old(1, failingBack, { id: "successor", nodeId: "node2" }, given);
 const [moves, stays, waits] = ["setOrigin old1", "wake at 660", "wake at 102"];
@@ -152,6 +165,42 @@ table(
         ],
       },
       waits,
+    ],
+    "keeps its origin if another task takes the room first": [
+      swapping(old(1, reserving(5), leaving), successor(unplaced), ...swapped({ origin: null })),
+      "setOrigin old1, REMOVE successor, setOrigin old1",
+    ],
+    "does not try again if the scheduler refuses what seems to fit": [
+      { task: [old(1, seen("RUNNING", 60), leaving), successor(unplaced)] },
+      "setOrigin old1, REMOVE successor",
+    ],
+    "swaps with a task that waits for its room": [
+      swapping(large, old(2), ...swapped()),
+      `${moves}, ${waits}`,
+    ],
+    "does not swap after a partition": [
+      {
+        ...swapping(
+          old(1, reserving(5), reconnected),
+          old(2),
+          old(3),
+          ...swapped({ origin: { ...reconnected.origin, nodeId: "node1" } }),
+        ),
+        node: nodes({}, {}),
+      },
+      `${waits}, ${waits}`,
+    ],
+    "does not swap as the only running replica": [
+      swapping(large, ...swapped()),
+      `${waits}, ${waits}`,
+    ],
+    "does not swap with the only running replica": [
+      swapping(large, old(2), ...swapped().slice(0, 1)),
+      `${waits}, ${waits}`,
+    ],
+    "does not swap with a task that would not fit in its place": [
+      swapping(large, old(2, reserving(2)), ...swapped(reserving(7))),
+      `${waits}, ${waits}`,
     ],
     "waits after a failure on its origin": [
       {
@@ -236,5 +285,27 @@ table(
       { others: [intruder(1, 5, seen("READY"))], task: returning },
       ["interrupt old1", "node1"],
     ],
+  },
+);
+
+table(
+  "the successor of a running task that moves back to a full node",
+  ([given, others]: [TaskInput, Task[]]) => {
+    const task = successor({ ...reserving(5), ...unplaced });
+    const view = stateWith({
+      ...swapping(old(1, reserving(5), given), old(2), task, ...others),
+      node: nodes(restarted, restarted),
+    });
+    const plan = planPreemption(view, task, nowMs);
+    return plan && [inWords(plan.actions), plan.claim?.nodeId];
+  },
+  {
+    "preempts a task that waits for the room of its predecessor": [
+      [leaving, swapped()],
+      ["interrupt old5", "node2"],
+    ],
+    "spares one that belongs there": [[leaving, swapped({ origin: null })], undefined],
+    "spares the only running replica": [[leaving, swapped().slice(0, 1)], undefined],
+    "does not preempt in an update": [[displaced, swapped()], undefined],
   },
 );
