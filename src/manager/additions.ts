@@ -3,6 +3,7 @@ import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
 import type { Peer } from "../gen/skep/Peer.ts";
 import type { RpcServer } from "../rpc/server/rpc-server.ts";
+import type { FindRestores } from "../scheduler/reservations/place-restores.ts";
 import type { Store } from "../store/store.ts";
 import type { Transaction } from "../store/store-view.ts";
 import type { Loop } from "./common/loop.ts";
@@ -66,6 +67,7 @@ export interface LeaderAdditions {
   readonly sessionParts: readonly SessionPart[];
   readonly assignmentParts: readonly AssignmentPart[];
   readonly updateGates: UpdateGates;
+  readonly findRestores: FindRestores;
   /** Loops that start together with the dispatcher. */
   readonly sessionLoops: readonly Loop[];
   /** The writes that convert stored objects. They are committed before the dispatcher starts. */

@@ -1,3 +1,5 @@
+import type { FindRestores } from "../scheduler/reservations/place-restores.ts";
+import { reserveRoom } from "../scheduler/reservations/reserve-room.ts";
 import { SchedulerLoop } from "../scheduler/scheduler-loop.ts";
 import { ReconcileLoop } from "../store/reconcile-loop.ts";
 import { startAllocator } from "./allocator/allocator-loop.ts";
@@ -13,6 +15,7 @@ import { type OrchestrationDeps, startOrchestration } from "./orchestrator/orche
 export interface LeaderLoopDeps extends OrchestrationDeps, RoleManagerDeps {
   /** Whether the node has an open session. */
   readonly isConnected: (nodeId: string) => boolean;
+  readonly findRestores?: FindRestores | undefined;
 }
 
 /** Starts the loops that only the leader runs. */
@@ -23,7 +26,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps, platformLoops: readonly L
     new ReconcileLoop(electionRecorder(deps.raft), deps),
     new ReconcileLoop(featureRecorder, deps),
     ...platformLoops,
-    new SchedulerLoop(deps),
+    new SchedulerLoop({ ...deps, reserve: reserveRoom(deps, deps.findRestores) }),
     new ReconcileLoop(networkReaper, deps),
     new ReconcileLoop(rotationReconciler(deps.random), { ...deps, debounceMs: 100 }),
     new ReconcileLoop(tunnelKeysReconciler(deps.random, deps.isConnected), deps),

@@ -180,7 +180,8 @@ export class Leadership<Added extends LeaderAdditions = LeaderAdditions> {
       throw error;
     }
     const isConnected = (nodeId: string) => dispatcher.cloneDetector.isConnected(nodeId);
-    const deps = { ...this.#deps, isConnected, updateGates: added?.updateGates };
+    const { updateGates, findRestores } = added ?? {};
+    const deps = { ...this.#deps, isConnected, updateGates, findRestores };
     const loops = startLeaderLoops(deps, added?.loops() ?? []);
     this.#parts = { dispatcher, logBroker, added, running: [...running, loops] };
     this.#deps.onLeading();

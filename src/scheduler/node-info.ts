@@ -35,6 +35,18 @@ export interface NodeInfo {
   readonly faultTimes: ReadonlyMap<string, number>;
 }
 
+/** Holds room for the next task of a slot, whose volume is on its way to the node. It is never stored. */
+export type Placeholder = Task & { readonly isPlaceholder: true };
+
+export function isPlaceholder(task: Task): task is Placeholder {
+  return "isPlaceholder" in task;
+}
+
+/** For two tasks of one node. */
+export function isSameSlot(a: Task, b: Task): boolean {
+  return a.serviceId === b.serviceId && a.slot === b.slot;
+}
+
 /** Identifies a group of tasks with equal specs, which can be placed in the same way. */
 export function groupKeyOf(task: Pick<Task, "id" | "serviceId" | "specVersion">): string {
   if (task.serviceId === "") return `task/${task.id}`;

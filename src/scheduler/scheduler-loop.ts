@@ -15,6 +15,7 @@ import { IdSet } from "./id-set.ts";
 import { NodeCache } from "./node-cache.ts";
 import { batchTasks, placeTasks } from "./place-tasks.ts";
 import type { PlacementStore, PlacementTransaction } from "./placement-store.ts";
+import { mayReserve, outdatesReservations, withReservations } from "./reservations/held-room.ts";
 import { needsScheduling } from "./schedule.ts";
 import { type Assignment, type Placements, SchedulingPass } from "./scheduling-pass.ts";
 import { Slice } from "./slice.ts";
@@ -54,6 +55,8 @@ export interface SchedulerLoopDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
+  /** Updates the volumes' reservations, before any task is placed. */
+  readonly reserve?: () => Promise<void>;
 }
 
 /** Assigns PENDING tasks to nodes, or explains in their status why no node fits. Runs on the leader only. */
@@ -73,6 +76,8 @@ export class SchedulerLoop {
   #waiting = new IdSet();
   /** Whether nodes have changed or tasks have ended since the waiting tasks were last retried. */
   #hasNewCapacity = false;
+  /** Whether the next pass must begin by updating the reservations. */
+  #mustReserve = false;
   /**
    * When a new pass must replace the current one, because nodes have changed since it read them. "soon" means: once it
    * has taken `passMaxMs`.
@@ -111,17 +116,20 @@ export class SchedulerLoop {
     this.#restart = "now";
     this.#waiting = new IdSet();
     this.#queue.clear();
+    this.#mustReserve = mayReserve(view);
     this.#unread = [view.all("task")[Symbol.iterator]()];
     this.#startPassSoon();
   }
 
   #onEvents(events: readonly StoreEvent[]): void {
     let hasNewTasks = false;
+    let affectsRoom = false;
     for (const event of events) {
       if (this.#nodes.onEvent(event) && this.#restart === "no") this.#restart = "soon";
       // An update may replace tasks that the current pass has placed, but a pass does not see those as predecessors.
-      if (startsUpdate(event)) this.#restart = "now";
-      if (mayFreeCapacity(event)) this.#hasNewCapacity = true;
+      if (startsUpdate(event) || outdatesReservations(event)) this.#restart = "now";
+      if (mayFreeCapacity(event)) this.#hasNewCapacity = affectsRoom = true;
+      if (event.table === "cluster" || event.table === "node") affectsRoom = true;
       if (event.table !== "task") continue;
       const { id } = event.object;
       if (event.kind === "remove" || !needsScheduling(event.object)) {
@@ -132,7 +140,8 @@ export class SchedulerLoop {
         hasNewTasks = true;
       }
     }
-    if (this.#retryWaiting() || hasNewTasks) this.#startPassSoon();
+    if (affectsRoom) this.#mustReserve ||= mayReserve(this.#deps.store.view());
+    if (this.#retryWaiting() || hasNewTasks || this.#mustReserve) this.#startPassSoon();
   }
 
   /** Requeues the waiting tasks if capacity may have become available. */
@@ -153,10 +162,10 @@ export class SchedulerLoop {
     }
   }
 
-  /** Starts a pass after a short delay if there are tasks to place and none is running. */
+  /** Starts a pass after a short delay if there is work and none is running. */
   #startPassSoon(): void {
-    if (this.#queue.size + this.#unread.length === 0 || this.#pass !== undefined) return;
-    if (this.#stopping.signal.aborted) return;
+    if (this.#queue.size + this.#unread.length === 0 && !this.#mustReserve) return;
+    if (this.#pass !== undefined || this.#stopping.signal.aborted) return;
     const nowMs = this.#deps.clock.monotonic();
     this.#firstChangeMs ??= nowMs;
     this.#timer?.cancel();
@@ -180,6 +189,7 @@ export class SchedulerLoop {
       for (const id of this.#inProgress) this.#waiting.delete(id);
       this.#unread.push(this.#tasksOf([...this.#inProgress]));
       this.#inProgress.clear();
+      this.#mustReserve = true;
       const level = isClusterError(error, "NOT_LEADER", "UNAVAILABLE") ? log.debug : log.warn;
       level({ err: error }, "scheduling stopped, trying again later");
       const delayMs = this.#backoff.nextMs();
@@ -198,6 +208,11 @@ export class SchedulerLoop {
     await store.catchUp();
     const startMs = clock.monotonic();
     this.#restart = "no";
+    if (this.#mustReserve) {
+      this.#mustReserve = false;
+      await this.#deps.reserve?.();
+      if (this.#queue.size + this.#unread.length === 0) return;
+    }
     const pass = await this.#beginPass(slice);
     const successors = new Successors(pass);
     let placements: Placements[] = [];
@@ -226,7 +241,7 @@ export class SchedulerLoop {
     while (!this.#nodes.refresh(store.view(), () => slice.isTimeUp())) await slice.pause();
     if (slice.isTimeUp()) await slice.pause();
     const pass = new SchedulingPass(clock.now(), (id) => store.view().get("network", id));
-    await slice.run(pass.addNodes(this.#nodes.infos()));
+    await slice.run(pass.addNodes(withReservations(store.view(), this.#nodes.infos())));
     return pass;
   }
 

@@ -14,11 +14,14 @@ import { preferImageHolder } from "./image-holder.ts";
 import {
   groupKeyOf,
   hostPortsOf,
+  isPlaceholder,
+  isSameSlot,
   type NodeInfo,
   NodeLoad,
   type TaskUsage,
   usageOf,
 } from "./node-info.ts";
+import { nodeWithout } from "./node-without.ts";
 import { Pipeline } from "./pipeline.ts";
 import { ServiceTallies } from "./service-tallies.ts";
 import { SharedOrder } from "./shared-order.ts";
@@ -163,10 +166,11 @@ export class SchedulingPass {
   placePreassigned(task: Task): Placements {
     const load = this.loadOf(pinOf(task)?.nodeId ?? task.nodeId);
     const pipeline = new Pipeline(task);
-    if (load !== undefined && (isAttachment(task) || pipeline.fits(load))) {
-      return { assignments: [assign(task, load, usageOf(task))], unplaced: [] };
+    const room = load && roomFor(task, load);
+    if (load && room && (isAttachment(task) || pipeline.fits(room))) {
+      return { assignments: [assign(task, load, usageOf(task), room)], unplaced: [] };
     }
-    const explanation = pipeline.explain(load === undefined ? [] : [load]);
+    const explanation = pipeline.explain(room === undefined ? [] : [room]);
     return { assignments: [], unplaced: leaveUnplaced([task], explanation) };
   }
 
@@ -325,8 +329,17 @@ function resultOf<T>(steps: Generator<void, T>): T {
   }
 }
 
-function assign(task: Task, load: NodeLoad, usage: TaskUsage): Assignment {
-  const generic = usage.reserved.generic.size === 0 ? nothing : chooseGeneric(load, task);
+// Reserved room is open to the task for which it is held. It is also open to a task that can run only there and has
+// lost its place for a moment, as in a restart: the reservation then moves.
+function roomFor(task: Task, load: NodeLoad): NodeInfo {
+  if (!load.holders.some(isPlaceholder)) return load;
+  const own = load.holders.find((holder) => isSameSlot(holder, task));
+  const belongsHere = task.slot === 0 || pinOf(task)?.waivesAvailability;
+  return (own ? isPlaceholder(own) : belongsHere) ? nodeWithout(load, isPlaceholder) : load;
+}
+
+function assign(task: Task, load: NodeLoad, usage: TaskUsage, room: NodeInfo = load): Assignment {
+  const generic = usage.reserved.generic.size === 0 ? nothing : chooseGeneric(room, task);
   load.reserve(usage, generic);
   load.count(task.serviceId);
   return { taskId: task.id, nodeId: load.id, generic };

@@ -3,6 +3,8 @@ import { localDataOf } from "../../model/host-paths/host-mounts.ts";
 import { pathConstraintOf } from "../../model/host-paths/path-constraint.ts";
 import { isPlacedByHostPaths } from "../../model/host-paths/pinning.ts";
 import { isOnVolumeHome } from "../../model/volumes/tracking.ts";
+import { isPlaceholder, nodeInfoOf } from "../../scheduler/node-info.ts";
+import { withReservations } from "../../scheduler/reservations/held-room.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Reconciler } from "../../store/reconcile-loop.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -19,8 +21,7 @@ export const rebalanceReconciler: Reconciler = {
   reconcile(view, key, { nowMs }) {
     const service = view.get("service", key);
     if (service === undefined || !wantsRebalancing(service)) return { changes: [] };
-    const nodes = () =>
-      [...view.all("node")].map((node) => ({ node, tasks: [...view.tasksOfNode(node.id)] }));
+    const nodes = () => loadedNodes(view);
     const isPinnedToNode = (task: Task): boolean => {
       if (isOnVolumeHome(view, task)) return true; // The node holds the task's volume.
       const requiresHostPaths = pathConstraintOf(view, task).nodes !== undefined;
@@ -39,6 +40,15 @@ export const rebalanceReconciler: Reconciler = {
     return { changes: [(tx) => tx.update("service", { ...service, rebalancing: false })] };
   },
 };
+
+// Reserved room is taken, so the placeholders count as tasks.
+function loadedNodes(view: StoreView) {
+  const infos = [...view.all("node")].map((node) => nodeInfoOf(node, view.tasksOfNode(node.id)));
+  return [...withReservations(view, infos)].map(({ node, holders }) => ({
+    node,
+    tasks: [...view.tasksOfNode(node.id), ...holders.filter(isPlaceholder)],
+  }));
+}
 
 function* keysOf(event: StoreEvent, view: StoreView): Iterable<string> {
   if (event.table === "service") {

@@ -10,6 +10,7 @@ import { NodeClocks } from "./clocks/node-clocks.ts";
 import { removals } from "./control/expiries.ts";
 import { releaseWrites } from "./control/release-writes.ts";
 import { OutageWatch, type OutageWatchDeps } from "./data/auto-restore/outage-watch.ts";
+import { pendingRestores } from "./data/auto-restore/outlook.ts";
 import { backupReconciler } from "./data/backups/backup-reconciler.ts";
 import { verifyReconciler } from "./data/backups/verify/verify-reconciler.ts";
 import { classificationReconciler } from "./data/managed/classification-reconciler.ts";
@@ -149,6 +150,7 @@ export function platformLeader(deps: PlatformLeaderDeps) {
     sessionParts,
     assignmentParts: [new RouteAssignments(), volumeAssignments],
     updateGates: updateGates(metrics.traffic),
+    findRestores: pendingRestores,
     sessionLoops: [metrics, execRelay, oneOffs, floatingAddresses],
     migrations: () => tagRecordMigrations(store.view(), clock.now()),
     loops,

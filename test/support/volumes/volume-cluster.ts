@@ -22,9 +22,11 @@ import { activeCopyOn, inventoryOf, isDown } from "../../../src/model/volumes/co
 import { namedVolumesOf } from "../../../src/model/volumes/task-volumes.ts";
 import { createControl } from "../../../src/platform/manager/control/all-methods.ts";
 import { releaseWrites } from "../../../src/platform/manager/control/release-writes.ts";
+import { pendingRestores } from "../../../src/platform/manager/data/auto-restore/outlook.ts";
 import { volumeCommandFor } from "../../../src/platform/manager/data/volumes/commands.ts";
 import { volumeReconciler } from "../../../src/platform/manager/data/volumes/volume-reconciler.ts";
 import { updateGates } from "../../../src/platform/manager/update-gates.ts";
+import { reserveRoom } from "../../../src/scheduler/reservations/reserve-room.ts";
 import { SchedulerLoop } from "../../../src/scheduler/scheduler-loop.ts";
 import { ReconcileLoop } from "../../../src/store/reconcile-loop.ts";
 import { aCluster, aNode, aServiceSpec } from "../fakes/builders.ts";
@@ -60,7 +62,11 @@ export class VolumeCluster {
   /** Starts the loops of the leader. */
   start(): this {
     const deps = { ...this.memory, random: this.#random, log: silentLogger };
-    const loops = [new SchedulerLoop(deps), new ReconcileLoop(volumeReconciler, deps)];
+    const reserve = reserveRoom(deps, pendingRestores);
+    const loops = [
+      new SchedulerLoop({ ...deps, reserve }),
+      new ReconcileLoop(volumeReconciler, deps),
+    ];
     for (const loop of loops) loop.start();
     this.#loops = [
       startOrchestration({ ...deps, updateGates: updateGates() }),

@@ -39,6 +39,7 @@ import { validateServiceSpec } from "../../../model/validate/service.ts";
 import { privilegeWarnings } from "../../../model/withheld-keys.ts";
 import { messageCodec } from "../../../rpc/load-proto.ts";
 import { nodeInfoOf } from "../../../scheduler/node-info.ts";
+import { withReservations } from "../../../scheduler/reservations/held-room.ts";
 import { needsScheduling, schedule } from "../../../scheduler/schedule.ts";
 import type { StoreView, Transaction } from "../../../store/store-view.ts";
 import { checkServiceEdit } from "../data/handover/check-edit.ts";
@@ -94,7 +95,7 @@ export function dryRun(
     return { ...preview, warnings: [...warnings, ...preview.warnings] };
   });
   const stopping = new Set(previews.flatMap((preview) => preview.stopping));
-  const infos = [...view.all("node")].map((node) =>
+  const occupied = [...view.all("node")].map((node) =>
     nodeInfoOf(
       node,
       view
@@ -102,6 +103,7 @@ export function dryRun(
         .filter(({ id, serviceId }) => !stopping.has(id) && !removed.has(serviceId)),
     ),
   );
+  const infos = [...withReservations(view, occupied)];
   const waiting = previews.flatMap((preview) => preview.waiting);
   const { tasks, unplaced } = pinForPreview(view, waiting, infos, context.nowMs);
   const placements = schedule({ tasks, nodes: infos, nowMs: context.nowMs });

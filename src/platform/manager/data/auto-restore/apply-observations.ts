@@ -3,12 +3,14 @@ import type { Node } from "../../../../gen/skep/Node.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { toTimestamp } from "../../../../model/time.ts";
 import { isDown } from "../../../../model/volumes/copies.ts";
+import { restoreRefusal } from "../../../../scheduler/reservations/place-restores.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
-import { homeSizeOf } from "../volumes/blockers.ts";
+import { homeSizeOf } from "../volumes/free-space.ts";
 import { startTransfer, type TransferContext } from "../volumes/start-transfer.ts";
 import { restorePolicyOf } from "./coverage.ts";
 import { type HostObservation, nextOutage } from "./next-outage.ts";
 import { restoreOutlookOf, restorePointOf, servedUntilMsOf } from "./outlook.ts";
+import { restoreNeedsOf } from "./restore-needs.ts";
 
 const triedNodesMax = 16;
 
@@ -43,8 +45,11 @@ export function applyObservations(
   }
   for (const id of dueIds) {
     const outlook = restoreOutlookOf(tx, must(tx.get("volume", id), "a volume that is due"));
-    if (outlook.kind === "waiting" && outlook.group.every((member) => dueIds.has(member.id)))
-      startRestore(tx, outlook.group, outlook.target, context);
+    if (outlook.kind !== "waiting" || !outlook.group.every(({ id }) => dueIds.has(id))) continue;
+    const { group, target } = outlook;
+    // If the node no longer fits, the scheduler is about to reserve another.
+    if (target && restoreRefusal(tx, restoreNeedsOf(tx, group), target) === "")
+      startRestore(tx, group, target, context);
   }
 }
 

@@ -4,16 +4,23 @@ import type { Node } from "../../../../gen/skep/Node.ts";
 import type { RestorePoint } from "../../../../gen/skep/RestorePoint.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { slewRate } from "../../../../manager/cluster-clock.ts";
-import { timestampMs } from "../../../../model/time.ts";
+import { agreedNowMs } from "../../../../model/agreed-time.ts";
+import { timestampMs, toTimestamp } from "../../../../model/time.ts";
 import { isDown } from "../../../../model/volumes/copies.ts";
+import { isLost } from "../../../../scheduler/reservations/held-room.ts";
+import {
+  type PendingRestore,
+  restoreNodeOf,
+} from "../../../../scheduler/reservations/place-restores.ts";
 import { leaseBlocker } from "../../../../scheduler/volumes/failover-policy.ts";
+import { completeObject } from "../../../../store/object-codecs.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { noRepositoryText } from "../repository/no-repository.ts";
 import { linkedVolumesOf } from "../volumes/linked-volumes.ts";
 import { areUsersStopped } from "../volumes/placement-group.ts";
-import { chooseTarget, uncoveredMountBlocker } from "./choose-target.ts";
 import { restoreGroupOf, restorePolicyOf } from "./coverage.ts";
 import { hostDataBlocker } from "./host-path-blockers.ts";
+import { restoreNeedsOf, uncoveredMountBlocker } from "./restore-needs.ts";
 
 /** What Skep will do about a volume by itself. */
 export type RestoreOutlook =
@@ -26,7 +33,8 @@ export type RestoreOutlook =
       readonly kind: "waiting";
       readonly dueAtMs: number | undefined;
       readonly group: Volume[];
-      readonly target: Node;
+      /** Undefined until the scheduler has reserved a node. */
+      readonly target: Node | undefined;
     }
   | { readonly kind: "restoring"; readonly target: Node | undefined };
 
@@ -41,14 +49,46 @@ export function restoreOutlookOf(view: StoreView, volume: Volume): RestoreOutloo
   const group = restoreGroupOf(view, volume);
   const reason =
     hostBlocker(view, node, home.hostname, group) ||
-    groupBlocker(view, group) ||
-    group.map((member) => backupBlocker(view, member, group)).find(Boolean);
+    dataBlocker(view, group) ||
+    volume.reservation?.obstacle;
   if (reason) return { kind: "blocked", reason };
-  const target = chooseTarget(view, group, volume.outage?.triedNodeIds ?? []);
-  if (typeof target === "string") return { kind: "blocked", reason: target };
+  const target = restoreNodeOf(view, group);
   const dueTimes = group.flatMap(({ outage }) => (outage ? timestampMs(outage.dueAt) : []));
   const dueAtMs = dueTimes.length === group.length ? Math.max(...dueTimes) : undefined;
   return { kind: "waiting", dueAtMs, group, target };
+}
+
+/**
+ * The restores for which the scheduler reserves room. A host that still answers, and managers that do not, only delay a
+ * restore, while the host's other tasks are replaced at once.
+ */
+export function pendingRestores(view: StoreView, nowMs: number): PendingRestore[] {
+  const restores: PendingRestore[] = [];
+  const seenIds = new Set<string>();
+  for (const volume of view.all("volume")) {
+    const node = view.get("node", volume.home?.nodeId ?? "");
+    if (!node || !isLost(node) || seenIds.has(volume.id) || !restorePolicyOf(view, volume))
+      continue;
+    const group = restoreGroupOf(view, volume).map((member) => withOutage(view, member, nowMs));
+    for (const { id } of group) seenIds.add(id);
+    const holders = group.map(({ home, outage }) => ({
+      lease: home?.lease,
+      hasManagers: outage?.isFenced || undefined,
+    }));
+    if (!leaseBlocker(view, node, holders) && !dataBlocker(view, group))
+      restores.push(restoreNeedsOf(view, group));
+  }
+  return restores;
+}
+
+/** Until a host has been probed, it counts as last seen now. */
+export function withOutage(view: StoreView, volume: Volume, nowMs: number): Volume {
+  if (volume.outage) return volume;
+  const now = toTimestamp(nowMs);
+  const clockOffsetMs = agreedNowMs(view, nowMs) - nowMs;
+  const assumed = { lastSeenAt: now, dueAt: now, clockOffsetMs };
+  const { outage } = completeObject("volume", { id: "", outage: assumed });
+  return { ...volume, ...(outage && { outage }) };
 }
 
 /** The latest backup of the volume's present data, if an automatic restore could use it. */
@@ -87,6 +127,13 @@ function hostBlocker(
     outage && !outage.dueAt ? false : outage?.isFenced || undefined;
   const holders = group.map((it) => ({ lease: it.home?.lease, hasManagers: hasManagers(it) }));
   return leaseBlocker(view, node, holders);
+}
+
+function dataBlocker(view: StoreView, group: readonly Volume[]): string {
+  return (
+    groupBlocker(view, group) ||
+    (group.map((member) => backupBlocker(view, member, group)).find(Boolean) ?? "")
+  );
 }
 
 function groupBlocker(view: StoreView, group: readonly Volume[]): string {

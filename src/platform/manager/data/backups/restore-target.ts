@@ -3,9 +3,11 @@ import { formatBytes } from "../../../../base/size.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { constraintsAllow } from "../../../../model/volumes/allowed-nodes.ts";
-import { hostnameOf, inventoryOf, isDown } from "../../../../model/volumes/copies.ts";
+import { hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
+import { nodeRefusal } from "../../../../scheduler/reservations/node-refusal.ts";
+import { restoreNodeOf } from "../../../../scheduler/reservations/place-restores.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { transferReportOf } from "../volumes/advance-transfer.ts";
+import { unreservedBytesOf } from "../volumes/free-space.ts";
 import { linkedVolumesOf } from "../volumes/linked-volumes.ts";
 import { placementGroupOf, usersToMoveAll } from "../volumes/placement-group.ts";
 import { replacementBlocker } from "../volumes/start-transfer.ts";
@@ -40,7 +42,7 @@ export function restoreTarget(
     withPlannedConstraints(view, user),
   );
   const fixedNode = requestedNode ?? liveNodeOf(view, volume) ?? nodeOfGroup(view, volume, users);
-  const nodes = fixedNode ? [fixedNode] : byUnmetConstraints(bestFirst(view), users);
+  const nodes = fixedNode ? [fixedNode] : candidatesOf(view, volume, users);
   const reasons: string[] = [];
   for (const node of nodes) {
     const reason = restoreBlocker(view, volume, data, node);
@@ -60,13 +62,25 @@ export function restoreBlocker(
   { kind, diskBytes }: RestoredData,
   node: Node,
 ): string {
-  const free = unreservedBytesOf(view, node);
+  const free = unreservedBytesOf(view, node, placementGroupOf(view, volume));
   return (
     replacementBlocker(view, volume, kind, node) ||
     (free < diskBytes
       ? `node ${hostnameOf(node)} has ${formatBytes(free)} free, but the ${kind === "TRANSFER_CLONE" ? "copy" : "backup"} needs ${formatBytes(diskBytes)}`
       : "")
   );
+}
+
+// The node that is reserved for the volume comes first, and then those with room for all services of its group.
+function candidatesOf(view: StoreView, volume: Volume, users: readonly ActiveVolumeUser[]): Node[] {
+  const reservedId = restoreNodeOf(view, [volume])?.id;
+  return byUnmetConstraints(bestFirst(view), users)
+    .map((node) => ({
+      node,
+      rank: node.id === reservedId ? 0 : nodeRefusal(view, users, node) ? 2 : 1,
+    }))
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ node }) => node);
 }
 
 // The node of another volume that the same tasks mount. A node that the services' constraints exclude is skipped,
@@ -84,29 +98,17 @@ function nodeOfGroup(
     );
 }
 
-// The node's free space, without what the restores that have begun will still write there.
-function unreservedBytesOf(view: StoreView, node: Node): number {
-  let bytes = inventoryOf(node)?.freeBytes ?? 0;
-  for (const volume of view.all("volume")) {
-    if (volume.transfer?.toNodeId !== node.id) continue;
-    const report = transferReportOf(volume, node);
-    if (report?.isDone) continue;
-    bytes -= Math.max(0, (volume.transfer.diskBytes ?? 0) - (report?.copiedBytes ?? 0));
-  }
-  return Math.max(0, bytes);
-}
-
 function liveNodeOf(view: StoreView, { transfer, home }: Volume): Node | undefined {
   const node = view.get("node", transfer?.toNodeId ?? home?.nodeId ?? "");
   return node === undefined || isDown(node) ? undefined : node;
 }
 
 /** The nodes that are not down. Those with fewer volumes come first, so that restoring a whole cluster spreads them. */
-export function bestFirst(view: StoreView): Node[] {
+function bestFirst(view: StoreView): Node[] {
   const liveNodes = [...view.all("volume")].flatMap((volume) => liveNodeOf(view, volume) ?? []);
   const homes = Map.groupBy(liveNodes, ({ id }) => id);
   const count = ({ id }: Node) => homes.get(id)?.length ?? 0;
-  const free = (node: Node) => unreservedBytesOf(view, node);
+  const free = (node: Node) => unreservedBytesOf(view, node, []);
   return [...view.all("node")]
     .filter((node) => !isDown(node))
     .sort((a, b) => count(a) - count(b) || free(b) - free(a) || (a.id < b.id ? -1 : 1));

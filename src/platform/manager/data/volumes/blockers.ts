@@ -1,18 +1,10 @@
 import { policyLabel } from "../../../../api/syntax/volume-labels.ts";
 import { formatBytes } from "../../../../base/size.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
-import type { Task } from "../../../../gen/skep/Task.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
-import { createTask } from "../../../../manager/orchestrator/new-task.ts";
 import { isLive } from "../../../../manager/orchestrator/task-queries.ts";
-import {
-  constraintExcludesNode,
-  pathConstraintOf,
-} from "../../../../model/host-paths/path-constraint.ts";
 import { volumePolicyOf } from "../../../../model/mounts/volume-policy.ts";
-import { nameOf } from "../../../../model/object-name.ts";
 import { diskFaultIn, shortagesOf } from "../../../../model/pressure.ts";
-import { desiredReplicas } from "../../../../model/service-mode.ts";
 import {
   activeCopyOn,
   copiesOn,
@@ -22,12 +14,12 @@ import {
 import { homeStateOf } from "../../../../model/volumes/home-state.ts";
 import { volumesOfTask } from "../../../../model/volumes/tracking.ts";
 import { faultNote } from "../../../../model/volumes/volume-notes.ts";
-import { acceptsTasks, isUp } from "../../../../scheduler/filters/ready.ts";
-import { nodeInfoOf } from "../../../../scheduler/node-info.ts";
-import { schedule } from "../../../../scheduler/schedule.ts";
+import { isUp } from "../../../../scheduler/filters/ready.ts";
+import { nodeRefusal } from "../../../../scheduler/reservations/node-refusal.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { foreignTasksOn } from "./foreign-users.ts";
-import { type ActiveVolumeUser, isPlaced, tasksMounting, tasksOf } from "./volume-tasks.ts";
+import { homeSizeOf, unreservedBytesOf } from "./free-space.ts";
+import { tasksMounting } from "./volume-tasks.ts";
 
 // Checks whether volumes can be transferred to a node. Each `…Blocker` returns a reason for an error message, or "" if
 // nothing blocks. A volume's home is its one valid copy, and its users are the services that mount it.
@@ -84,63 +76,17 @@ export function capabilityBlocker(node: Node, program?: string): string {
   return `node ${host} has no ${program}: install it there with "apt install ${program}"`;
 }
 
-/** Blocks if the volumes do not fit on the node's disk, counting those that are already moving there. */
+/** Blocks if the volumes do not fit on the node's disk, counting those that are on their way there. */
 export function spaceBlocker(view: StoreView, volumes: readonly Volume[], node: Node): string {
-  const incoming = [...view.all("volume")].filter(
-    ({ transfer }) => transfer?.toNodeId === node.id && transfer.kind === "TRANSFER_MOVE",
-  );
-  const sizeOfAll = (all: readonly Volume[]) =>
-    all.reduce((sum, volume) => sum + homeSizeOf(view, volume), 0);
-  const needed = sizeOfAll(volumes) * (1 + spareShare) + spareBytes;
-  const free = Math.max(0, (inventoryOf(node)?.freeBytes ?? 0) - sizeOfAll(incoming));
+  const size = volumes.reduce((sum, volume) => sum + homeSizeOf(view, volume), 0);
+  const needed = size * (1 + spareShare) + spareBytes;
+  const free = unreservedBytesOf(view, node, volumes);
   if (free >= needed) return "";
   return `node ${hostnameOf(node)} has ${formatBytes(free)} free, but needs ${formatBytes(needed)}`;
 }
 
-/** Why the users' tasks cannot all run on the node, according to a dry run of the scheduler. */
-export function placementBlocker(
-  view: StoreView,
-  users: readonly ActiveVolumeUser[],
-  node: Node,
-): string {
-  const host = hostnameOf(node);
-  if (isUp(node) && !acceptsTasks(node)) {
-    return `node ${host} is ${node.spec?.availability === "DRAIN" ? "drained" : "paused"}`;
-  }
-  // The bind mounts of a service's next task may restrict it to the nodes that have those host paths.
-  const excluding = users
-    .map(({ next }) => pathConstraintOf(view, next))
-    .find((pathConstraint) => constraintExcludesNode(pathConstraint, node.id));
-  if (excluding !== undefined) return excluding.note;
-  const userTasks = new Set(users.flatMap((user) => tasksOf(view, user)));
-  const others = view.tasksOfNode(node.id).filter((task) => !userTasks.has(task));
-  const tasks = users.flatMap((user) =>
-    Array.from({ length: replicasOf(view, user) }, () => sampleTask(user, node)),
-  );
-  const [refusal] = schedule({ tasks, nodes: [nodeInfoOf(node, others)], nowMs: 0 }).unplaced;
-  if (refusal === undefined) return "";
-  const reason = refusal.explanation.replace(/^no suitable node \((.*) on 1 node\)$/, "$1");
-  return `service ${refusal.taskId} cannot run on node ${host} (${reason})`;
-}
-
-/** The last measured size of the volume's home copy. */
-export function homeSizeOf(view: StoreView, { name, home }: Volume): number {
-  return activeCopyOn(view.get("node", home?.nodeId ?? ""), name)?.sizeBytes ?? 0;
-}
-
-// Only placed replicas count, so that replicas which are pending already do not block the move.
-function replicasOf(view: StoreView, user: ActiveVolumeUser): number {
-  const placed = tasksOf(view, user).filter(isPlaced);
-  const slots = new Set(placed.map(({ slot }) => slot)).size;
-  return Math.max(1, Math.min(slots, desiredReplicas(user.service)));
-}
-
-/** A task for the dry run. Its id is the service's name, so that a refusal can name the service. */
-function sampleTask({ service, next }: ActiveVolumeUser, node: Node): Task {
-  const context = { nowMs: 0, newId: () => nameOf(service) };
-  const { task } = createTask(service, { slot: next.slot, nodeId: node.id }, "RUNNING", context);
-  return { ...task, endpoint: { spec: service.spec?.endpoint ?? null, ports: [], virtualIps: [] } };
-}
+export { homeSizeOf };
+export const placementBlocker = nodeRefusal;
 
 // Standalone containers and untracked tasks, such as those of global services, would not follow the volume, so they
 // block its transfer. Tasks of other stacks do not, because the transfer stops them.

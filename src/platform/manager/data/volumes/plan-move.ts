@@ -13,12 +13,12 @@ import { isDown } from "../../../../model/volumes/copies.ts";
 import { homeStateOf } from "../../../../model/volumes/home-state.ts";
 import { willStopMounting } from "../../../../model/volumes/planned-mounts.ts";
 import { volumeNamed } from "../../../../model/volumes/task-volumes.ts";
+import { nodeRefusal } from "../../../../scheduler/reservations/node-refusal.ts";
 import { batchActionsMax } from "../../../../store/store.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import {
   capabilityBlocker,
   homeSizeOf,
-  placementBlocker,
   sourceBlocker,
   spaceBlocker,
   targetBlocker,
@@ -153,7 +153,7 @@ export function moveBlocker(
   return (
     moving.map((volume) => sourceBlocker(view, volume)).find((text) => text !== "") ||
     targetBlocker(view, moving, node) ||
-    placementBlocker(view, ignoresPlacement ? [] : usersToPlace(view, group), node) ||
+    nodeRefusal(view, ignoresPlacement ? [] : usersToPlace(view, group), node) ||
     capabilityBlocker(node, "rsync") ||
     spaceBlocker(view, moving, node)
   );

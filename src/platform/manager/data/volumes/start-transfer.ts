@@ -5,9 +5,10 @@ import type { Volume } from "../../../../gen/skep/Volume.ts";
 import type { VolumeTransfer } from "../../../../gen/skep/VolumeTransfer.ts";
 import { toTimestamp } from "../../../../model/time.ts";
 import { hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
+import { nodeRefusal } from "../../../../scheduler/reservations/node-refusal.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
-import { capabilityBlocker, placementBlocker, targetBlocker } from "./blockers.ts";
+import { capabilityBlocker, targetBlocker } from "./blockers.ts";
 import { checkNoCloneReads } from "./clone-readers.ts";
 import { isUnusedByOwner } from "./foreign-users.ts";
 import { isFailover } from "./newer-writes.ts";
@@ -55,6 +56,7 @@ export function withTransfer(volume: Volume, plan: TransferPlan, context: Transf
     // Clears the reason why the volume could not move.
     obstacle: "",
     transfer: { id, kind, stage, toNodeId: node.id, copyId, since, snapshotId, ...details },
+    reservation: { nodeId: node.id, transferId: id, obstacle: "" },
   };
 }
 
@@ -108,7 +110,7 @@ export function replacementBlocker(
 // if the new constraints exclude this node.
 function usersBlocker(view: StoreView, volume: Volume, node: Node): string {
   const users = isUnusedByOwner(view, volume) ? [] : usersToMove(view, volume);
-  const blocker = placementBlocker(view, users, node);
+  const blocker = nodeRefusal(view, users, node);
   if (blocker === "" || !isDown(view.get("node", volume.home?.nodeId ?? ""))) return blocker;
   const group = usersToMoveAll(view, placementGroupOf(view, volume));
   return areStranded(view, group) ? capacityBlocker(view, users, node) : blocker;

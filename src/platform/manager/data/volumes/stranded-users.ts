@@ -5,8 +5,8 @@ import {
   pathConstraintOf,
 } from "../../../../model/host-paths/path-constraint.ts";
 import { plannedSpecOf } from "../../../../model/volumes/planned-mounts.ts";
+import { nodeRefusal } from "../../../../scheduler/reservations/node-refusal.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { placementBlocker } from "./blockers.ts";
 import type { ActiveVolumeUser } from "./volume-tasks.ts";
 
 // A volume's users (the services that mount it) are stranded if no available node can run them all, as after losing the
@@ -14,7 +14,7 @@ import type { ActiveVolumeUser } from "./volume-tasks.ts";
 
 /** Whether no available node can run all these users. */
 export function areStranded(view: StoreView, users: readonly ActiveVolumeUser[]): boolean {
-  return [...view.all("node")].every((node) => placementBlocker(view, users, node) !== "");
+  return [...view.all("node")].every((node) => nodeRefusal(view, users, node) !== "");
 }
 
 /** Why the users could not run on the node even if their constraints and host paths were changed; "" if they could. */
@@ -27,7 +27,7 @@ export function capacityBlocker(
     // Users that their host paths exclude from the node are left out of the check.
     .filter(({ next }) => !constraintExcludesNode(pathConstraintOf(view, next), node.id))
     .map((user) => withConstraints(user, []));
-  return placementBlocker(view, relaxed, node);
+  return nodeRefusal(view, relaxed, node);
 }
 
 /** The user with the constraints that it will have once the current release finishes. */

@@ -16,7 +16,7 @@ import { duplicateVolumeRisks } from "./duplicate-volumes.ts";
 import { imageRisks } from "./image-risks.ts";
 import { simulateNodeLoss } from "./lose-node.ts";
 import { availabilityRisks, quorumRisk } from "./node-risks.ts";
-import { policyRisks, restoreForecasts, withFencedServices } from "./restore-risks.ts";
+import { policyRisks, readRestores, withFencedServices } from "./restore-risks.ts";
 import { serviceRisks, soleHosts } from "./service-risks.ts";
 import { siteExpiries } from "./site-expiries.ts";
 import { volumeRisks } from "./volume-risks.ts";
@@ -93,7 +93,7 @@ export function* forecastSteps(
     }
     const simulated = scratch();
     const outcome = yield* simulateNodeLoss(simulated, node, infos, nowMs);
-    const restores = yield* restoreForecasts(simulated, node, { ...baseForecast, images }, nowMs);
+    const restores = yield* readRestores(simulated, node, { ...baseForecast, images }, nowMs);
     const checksDrain = request.node !== ""; // Only a forecast for a single node says what would block its drain.
     nodes.push({
       ...baseForecast,

@@ -13,10 +13,13 @@ import { isReplicated, isReplicatedJob } from "../../../../model/service-mode.ts
 import { isOnVolumeHome } from "../../../../model/volumes/tracking.ts";
 import { type NodeInfo, nodeInfoOf } from "../../../../scheduler/node-info.ts";
 import { batchTasks, placeTasks } from "../../../../scheduler/place-tasks.ts";
+import { withReservations } from "../../../../scheduler/reservations/held-room.ts";
+import { planReservations } from "../../../../scheduler/reservations/place-restores.ts";
 import { SchedulingPass, type Unplaced } from "../../../../scheduler/scheduling-pass.ts";
 import { Successors } from "../../../../scheduler/successors.ts";
 import { TaskQueue } from "../../../../scheduler/task-queue.ts";
 import type { Transaction } from "../../../../store/store-view.ts";
+import { pendingRestores } from "../../data/auto-restore/outlook.ts";
 import { leasedTasksOf, withExpiredLease } from "../../data/auto-restore/task-leases.ts";
 
 /** What becomes of a task of the lost node. */
@@ -32,7 +35,7 @@ export interface Outcome {
   readonly fates: ReadonlyMap<Task, Fate>;
   /** By task id: how long the databases on shared storage wait for their leases to expire. */
   readonly failoverMs: ReadonlyMap<string, number>;
-  /** The other nodes, with the tasks that they have taken over. */
+  /** The other nodes, with the tasks that they have taken over, and the placeholders of those that wait for a restore. */
   readonly others: readonly NodeInfo[];
 }
 
@@ -73,10 +76,13 @@ export function* simulateNodeLoss(
     if (!isFate) replacements.set(next.id, { lost, successor: next });
     yield;
   }
+  for (const change of planReservations(scratch, pendingRestores(scratch, nowMs), nowMs)) {
+    change(scratch);
+    yield;
+  }
   const pass = new SchedulingPass(nowMs);
-  yield* pass.addNodes(
-    infos.map((info) => (info.node.id === node.id ? nodeInfoOf(down, []) : info)),
-  );
+  const remaining = infos.map((info) => (info.node.id === node.id ? nodeInfoOf(down, []) : info));
+  yield* pass.addNodes(withReservations(scratch, remaining));
   for (const why of yield* place(scratch, pass, replacements)) {
     const { lost, successor } = must(replacements.get(why.taskId), "the replaced task");
     // An empty explanation means a transient wait, unless the task waits for a volume move that can no longer finish.

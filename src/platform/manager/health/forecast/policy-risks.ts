@@ -16,10 +16,11 @@ import { shareableMountOf } from "../../../../model/shared-database.ts";
 import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import { taskOfSlot, volumeOfMount } from "../../../../model/volumes/task-volumes.ts";
 import { currentUsersOf, trackedVolumesOf } from "../../../../model/volumes/tracking.ts";
+import { placeRestore } from "../../../../scheduler/reservations/place-restores.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { chooseTarget, uncoveredMountBlocker } from "../../data/auto-restore/choose-target.ts";
 import { restoreGroupOf } from "../../data/auto-restore/coverage.ts";
 import { hostDataBlocker } from "../../data/auto-restore/host-path-blockers.ts";
+import { restoreNeedsOf, uncoveredMountBlocker } from "../../data/auto-restore/restore-needs.ts";
 import { backupPolicyOf } from "../../data/volumes/backup-policy.ts";
 import { capabilityBlocker } from "../../data/volumes/blockers.ts";
 import { isUnused } from "../../data/volumes/consistency-group.ts";
@@ -72,7 +73,10 @@ export function placementRisks(view: StoreView, volume: Volume): Risk[] {
   const host = hostnameOf(node);
   const quorum = quorumRisk(view, node);
   const hostData = hostDataBlocker(view, group);
-  const target = hostData || awaitsPathReports(view, group) ? node : chooseTarget(view, group, []);
+  const target =
+    hostData || awaitsPathReports(view, group)
+      ? node
+      : placeRestore(view, restoreNeedsOf(view, group), 0);
   const findings: [reason: string, remedy: string][] = [
     [
       quorum ? `the loss of node ${host} would leave the swarm without a leader` : "",

@@ -13,9 +13,9 @@ import { constraintsAllow } from "../../../../model/volumes/allowed-nodes.ts";
 import { hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
 import { namedVolumesOf, taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
 import { currentUsersOf, ownLabelsOf } from "../../../../model/volumes/tracking.ts";
+import { nodeRefusal } from "../../../../scheduler/reservations/node-refusal.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
-import { placementBlocker } from "../../data/volumes/blockers.ts";
 import { usersToMoveAll } from "../../data/volumes/placement-group.ts";
 import { previewService } from "../../data/volumes/preview.ts";
 import { asksForFailover, idleLabelRisks } from "./failover-risks.ts";
@@ -106,7 +106,7 @@ function possibleHomes(view: StoreView, volumes: readonly Volume[]): Node[] {
   const allowed = [...view.all("node")]
     .filter((node) => !isDown(node) && users.every(({ next }) => constraintsAllow(next.spec, node)))
     .sort((a, b) => (a.id < b.id ? -1 : 1));
-  const fitting = allowed.filter((node) => placementBlocker(view, users, node) === "");
+  const fitting = allowed.filter((node) => nodeRefusal(view, users, node) === "");
   return fitting.length > 0 ? fitting : allowed;
 }
 

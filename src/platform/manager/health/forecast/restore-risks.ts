@@ -6,13 +6,11 @@ import type { Risk } from "../../../../gen/skep/Risk.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { isLive } from "../../../../manager/orchestrator/task-queries.ts";
 import { nameOf } from "../../../../model/object-name.ts";
-import { toTimestamp } from "../../../../model/time.ts";
 import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import { currentUsersOf } from "../../../../model/volumes/tracking.ts";
-import { completeObject } from "../../../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { restorePolicyOf } from "../../data/auto-restore/coverage.ts";
-import { restoreOutlookOf } from "../../data/auto-restore/outlook.ts";
+import { restoreOutlookOf, withOutage } from "../../data/auto-restore/outlook.ts";
 import { idleLabelRisks } from "./failover-risks.ts";
 import {
   distinctRisks,
@@ -30,24 +28,21 @@ export type RestoreForecast =
 /** By volume id, for the volumes that a policy covers. */
 export type RestoreForecasts = ReadonlyMap<string, RestoreForecast>;
 
-/** Asks the leader's own rules about the node's volumes. The node is down in `simulated`. */
-export function* restoreForecasts(
+/** Reads what has become of the node's volumes in `simulated`, where `simulateNodeLoss` has run. */
+export function* readRestores(
   simulated: Transaction,
   node: Node,
   { quorum, images }: { readonly quorum: QuorumRisk | null; readonly images: readonly ImageRisk[] },
   nowMs: number,
 ): Generator<void, RestoreForecasts> {
   const covered = () => volumesOn(simulated, node).filter((it) => restorePolicyOf(simulated, it));
-  const now = toTimestamp(nowMs);
-  const { outage } = completeObject("volume", { id: "", outage: { lastSeenAt: now, dueAt: now } });
-  for (const volume of covered())
-    simulated.update("volume", { ...volume, ...(outage && { outage }) });
+  for (const volume of covered()) simulated.update("volume", withOutage(simulated, volume, nowMs));
   const forecasts = new Map<string, RestoreForecast>();
   for (const volume of covered()) {
     const outlook = restoreOutlookOf(simulated, volume);
     if (quorum) forecasts.set(volume.id, { reason: "the swarm has no leader" });
     else if (outlook.kind === "blocked") forecasts.set(volume.id, outlook);
-    else if (outlook.kind === "waiting") {
+    else if (outlook.kind === "waiting" && outlook.target) {
       const { group, target } = outlook;
       const reason = lastImageBlocker(group, images)?.text;
       const afterMs = Math.max(

@@ -18,6 +18,7 @@ import { desiredReplicas, isJob } from "../../../../model/service-mode.ts";
 import { sharedFilesOf } from "../../../../model/shared-database.ts";
 import { isSingleReplica } from "../../../../model/volumes/sharing.ts";
 import { dataVolumesOf, volumesOfTask } from "../../../../model/volumes/tracking.ts";
+import { isPlaceholder } from "../../../../scheduler/node-info.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { runningTasks } from "../../traffic/route-responses.ts";
 import { explainSharedWait } from "./failover-risks.ts";
@@ -156,7 +157,8 @@ function pauseRisk(
   const [[task]] = tasks;
   const which =
     tasks.length === 1 ? "its only running task is" : `all its ${tasks.length} tasks are`;
-  const afterMs = stuck?.cause === "UNPLACED_VOLUME" ? restoreDelayMs(loss, task) : undefined;
+  const isRestored = stuck?.cause === "UNPLACED_VOLUME" && hasReservation(loss.outcome, service);
+  const afterMs = isRestored ? restoreDelayMs(loss, task) : undefined;
   const stopped =
     afterMs === undefined
       ? "stays down"
@@ -169,6 +171,12 @@ function pauseRisk(
     ? spreadRemedy(loss, service, tasks)
     : (blockerRemedy ?? placementRemedy(loss.view, service, task, loss.outcome.others));
   return { risk: { text, remedy }, serviceId: service.id, service: name, resumes };
+}
+
+function hasReservation({ others }: Outcome, { id }: Service): boolean {
+  return others.some(({ holders }) =>
+    holders.some((it) => it.serviceId === id && isPlaceholder(it)),
+  );
 }
 
 // Undefined unless Skep would restore all volumes that the task has on the lost node.

@@ -86,6 +86,7 @@ describe("a database with two volumes and a restore policy", () => {
   const stopService = () => cluster.control.setServiceStopped({ ref: "db", stopped: true });
   const loseHost = async () => {
     await cluster.changeNode(homeId, withState("DOWN"));
+    await cluster.settle(200);
     await observe();
   };
 
@@ -181,7 +182,7 @@ describe("a database with two volumes and a restore policy", () => {
       () => backUp("wal", { ageMs: 600_000 }),
     ],
     [
-      /would lose up to 11m0s/,
+      /would lose up to 11m1s/,
       async () => {
         clockOffsetMs = 660_000; // The cluster clock has stood still for so long.
       },

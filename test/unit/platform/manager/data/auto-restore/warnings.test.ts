@@ -90,6 +90,7 @@ describe("a restore policy, before any host is lost", () => {
   const decisionAfterLoss = async () => {
     await protect();
     await cluster.changeNode(homeId(), withState("DOWN"));
+    await cluster.settle(200);
     const outlook = restoreOutlookOf(cluster.view, volume());
     return outlook.kind === "blocked" ? outlook.reason : outlook.kind;
   };

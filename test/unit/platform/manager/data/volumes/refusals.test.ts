@@ -5,16 +5,14 @@ import type { NodeAvailability } from "../../../../../../src/gen/skep/NodeAvaila
 import type { VolumeInput } from "../../../../../../src/gen/skep/Volume.ts";
 import type { VolumeCopyInput } from "../../../../../../src/gen/skep/VolumeCopy.ts";
 import { backupBlocker } from "../../../../../../src/platform/manager/data/backups/backup-blocker.ts";
-import {
-  placementBlocker,
-  sourceBlocker,
-} from "../../../../../../src/platform/manager/data/volumes/blockers.ts";
+import { sourceBlocker } from "../../../../../../src/platform/manager/data/volumes/blockers.ts";
 import { volumesAffectedBy } from "../../../../../../src/platform/manager/data/volumes/commands.ts";
 import { listVolumes } from "../../../../../../src/platform/manager/data/volumes/list-volumes.ts";
 import {
   requestMove,
   requestUse,
 } from "../../../../../../src/platform/manager/data/volumes/requests.ts";
+import { nodeRefusal } from "../../../../../../src/scheduler/reservations/node-refusal.ts";
 import type { StoreEvent } from "../../../../../../src/store/objects.ts";
 import type { StoreView } from "../../../../../../src/store/store-view.ts";
 import { aCluster, aService, aTask } from "../../../../../support/fakes/builders.ts";
@@ -163,7 +161,7 @@ table(
 table(
   "a node takes no users of a volume",
   (availability: NodeAvailability) =>
-    placementBlocker(stateWith(), [], aHolder(2, [], { spec: { availability } })),
+    nodeRefusal(stateWith(), [], aHolder(2, [], { spec: { availability } })),
   {
     "if it is drained": ["DRAIN", "node host2 is drained"],
     "if it is paused": ["PAUSE", "node host2 is paused"],
