@@ -222,7 +222,9 @@ export class ContainerRuntime {
 
   /** Sends a signal to the container's first process. Throws FAILED_PRECONDITION when it has exited. */
   async kill(id: string, signal: string): Promise<void> {
-    await signalContainer(this.#table.get(id), signal, this.freezer);
+    // SIGKILL does not wait for a thaw, so that a frozen process never runs again.
+    const freezer = signal === "SIGKILL" ? undefined : this.freezer;
+    await signalContainer(this.#table.get(id), signal, freezer);
   }
 
   /** Sends the stop signal and, after the grace period, SIGKILL. Succeeds for a container that has exited. */

@@ -23,10 +23,10 @@ export interface StopDeps {
 export async function signalContainer(
   container: Container,
   signal: string,
-  freezer: VolumeFreezer,
+  freezer: VolumeFreezer | undefined,
 ): Promise<void> {
   const number = signalNumber(signal);
-  await freezer.thawed(container.spec); // Do not start a grace period while frozen for a backup.
+  await freezer?.thawed(container.spec); // Do not start a grace period while frozen for a backup.
   if (container.record.exit !== undefined || !(await isAlive(container.record.process))) {
     throw failedPrecondition(`container ${container.spec.id} is not running`);
   }

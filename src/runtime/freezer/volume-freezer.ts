@@ -12,6 +12,15 @@ const guardDelayMs = 2_000;
 /** The parts of a container's spec that the freezer needs. */
 export type FreezableContainer = Pick<ContainerSpec, "id" | "mounts">;
 
+export interface FreezeOptions {
+  readonly limitMs: number;
+  readonly signal: AbortSignal;
+  /** Containers that are frozen too, whatever they mount. */
+  readonly containerIds?: readonly string[];
+}
+
+type Selector = (container: FreezableContainer) => boolean;
+
 export interface VolumeFreezerDeps {
   /** The containers whose programs run. */
   readonly running: () => readonly FreezableContainer[];
@@ -21,14 +30,14 @@ export interface VolumeFreezerDeps {
   readonly clock: Clock;
 }
 
-/** Briefly freezes all containers that can write to a volume, so that a backup sees a consistent point in time. */
+/** Briefly freezes all containers that can write to a volume, for a consistent backup or while its lease is in doubt. */
 export class VolumeFreezer {
   readonly #deps: VolumeFreezerDeps;
   readonly #mutex = new KeyedMutex();
   /** Operations in flight under `betweenPauses`. A freeze waits for them. */
   readonly #pendingChanges = new Map<Promise<unknown>, FreezableContainer>();
   readonly #pausedMs = new Map<string, number>();
-  #activePause: { readonly volumes: readonly string[]; readonly ended: Promise<void> } | undefined;
+  #activePause: { readonly covers: Selector; readonly ended: Promise<void> } | undefined;
   #frozen: { readonly ids: readonly string[]; readonly sinceMs: number } | undefined;
 
   constructor(deps: VolumeFreezerDeps) {
@@ -46,19 +55,18 @@ export class VolumeFreezer {
    */
   async whileFrozen(
     volumes: readonly string[],
-    { limitMs, signal }: { readonly limitMs: number; readonly signal: AbortSignal },
+    { limitMs, signal, containerIds = [] }: FreezeOptions,
     work: (signal: AbortSignal) => Promise<void>,
   ): Promise<number> {
+    const covers: Selector = (it) => canWriteTo(it, volumes) || containerIds.includes(it.id);
     // One lock for all volumes, so there is at most one freeze at a time.
     return await this.#mutex.run("", async () => {
       let end = () => {};
-      this.#activePause = { volumes, ended: new Promise((resolve) => (end = resolve)) };
+      this.#activePause = { covers, ended: new Promise((resolve) => (end = resolve)) };
       try {
-        const inFlight = [...this.#pendingChanges].filter(([, container]) =>
-          canWriteTo(container, volumes),
-        );
+        const inFlight = [...this.#pendingChanges].filter(([, container]) => covers(container));
         await untilAborted(Promise.allSettled(inFlight.map(([change]) => change)), signal);
-        return await this.#pause(volumes, limitMs, signal, work);
+        return await this.#pause(covers, limitMs, signal, work);
       } finally {
         this.#activePause = undefined;
         end();
@@ -75,8 +83,7 @@ export class VolumeFreezer {
    * Runs a state change, such as a start or pause, so that it never overlaps with a freeze of the container's volumes.
    */
   async betweenPauses<T>(container: FreezableContainer, change: () => Promise<T>): Promise<T> {
-    while (this.#activePause !== undefined && canWriteTo(container, this.#activePause.volumes))
-      await this.#activePause.ended;
+    while (this.#activePause?.covers(container)) await this.#activePause.ended;
     const result = change();
     this.#pendingChanges.set(result, container);
     try {
@@ -93,14 +100,8 @@ export class VolumeFreezer {
     return (this.#pausedMs.get(id) ?? 0) + current;
   }
 
-  #writers(volumes: readonly string[]): string[] {
-    return this.#deps
-      .running()
-      .flatMap((container) => (canWriteTo(container, volumes) ? [container.id] : []));
-  }
-
   async #pause(
-    volumes: readonly string[],
+    covers: Selector,
     limitMs: number,
     outer: AbortSignal,
     work: (signal: AbortSignal) => Promise<void>,
@@ -108,7 +109,7 @@ export class VolumeFreezer {
     const { clock, freezerFileOf, record } = this.#deps;
     // Skip containers that the user has paused, so that they are not thawed afterwards.
     const ids: string[] = [];
-    for (const id of this.#writers(volumes)) {
+    for (const { id } of this.#deps.running().filter(covers)) {
       if (!(await isFreezing(freezerFileOf(id)))) ids.push(id);
     }
     const files = ids.map(freezerFileOf);

@@ -8,8 +8,8 @@ import type { RenewLeasesResponse } from "../../../../gen/skep/RenewLeasesRespon
 const stopGraceMs = 10_000;
 /** Tasks are killed this long before a restore can start. It covers a slow kill, and clocks that run at different rates. */
 const margin = { minMs: 10_000, share: 0.1 };
-/** A daemon that was not running when a lease ran out has this long after its start to renew it. */
-const startGraceMs = 15_000;
+/** A daemon that was not running when a lease ran out has this long after its start, or after a stall, to renew it. */
+export const startGraceMs = 15_000;
 /** The same for a lease that is about to run out. It must still be enforced in time, so this is a part of the margin. */
 const validAtStartMinMs = margin.minMs / 2;
 
@@ -80,6 +80,15 @@ export function afterDaemonStart(lease: HeldLease, isSameBoot: boolean, nowMs: n
   const leftMs = leaseStepOf(lease, nowMs) === "run" ? validAtStartMinMs : startGraceMs;
   const renewedAtMs = Math.max(lease.renewedAtMs, nowMs + leftMs - validityMsOf(lease.terms));
   return { ...lease, renewedAtMs };
+}
+
+/**
+ * Whether a daemon that has just stalled must ask before it enforces the lease. If only the daemon stood still, the host
+ * has answered, and the lease is still good. If the machine did, its copy may have been replaced. No clock tells the two
+ * apart, so the tasks are frozen meanwhile.
+ */
+export function isInDoubt(lease: HeldLease, nowMs: number): boolean {
+  return !lease.isExpired && leaseStepOf(lease, nowMs + validAtStartMinMs) !== "run";
 }
 
 function expiredAt(lease: HeldLease, nowMs: number): HeldLease {

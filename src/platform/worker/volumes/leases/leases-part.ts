@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { uptime } from "node:os";
 import { join } from "node:path";
 import { containerIdOf } from "../../../../model/task-name.ts";
@@ -5,6 +6,7 @@ import { isTerminal } from "../../../../model/task-state.ts";
 import type { WorkerCore, WorkerPart } from "../../../../worker/worker-platform.ts";
 import type { VolumeAgent } from "../commands/volume-agent.ts";
 import { leaseFile } from "./lease-file.ts";
+import { type HeldLease, startGraceMs } from "./lease-rules.ts";
 import { NodeLeases } from "./node-leases.ts";
 import { isDaemonStopped, isHostUp } from "./probe-host.ts";
 import { SharedDatabases } from "./shared-databases.ts";
@@ -30,6 +32,7 @@ export function openLeases(
     commands: () => agent.commands(),
     activeCopyIdOf: (name) => agent.copies.activeCopy(name)?.id,
     fence: (name, step) => fenceTasks(deps, name, step),
+    pause: (leases, signal) => freezeTasks(deps, leases, signal),
     sharedDatabases,
     onConfirmed: () => agent.reportNow(),
     uptimeMs: () => uptime() * 1000,
@@ -53,6 +56,21 @@ export function openLeases(
     stop: () => leases.stop(),
   };
   return { leases, part };
+}
+
+async function freezeTasks(deps: WorkerCore, leases: readonly HeldLease[], signal: AbortSignal) {
+  const names = leases.flatMap(({ name, isTask }) => (isTask ? [] : name));
+  const containerIds = leases.flatMap(({ copyId, isTask }) =>
+    isTask ? containerIdOf(copyId) : [],
+  );
+  // The limit matters only if the daemon stalls again.
+  const options = { containerIds, limitMs: startGraceMs + 5_000, signal };
+  const untilAborted = async (frozen: AbortSignal) => {
+    if (!frozen.aborted) await once(frozen, "abort");
+  };
+  await deps.runtime.freezer.whileFrozen(names, options, untilAborted).catch((error: unknown) => {
+    if (!signal.aborted) throw error;
+  });
 }
 
 function fenceTasks(deps: WorkerCore, name: string, step: "stop" | "kill"): void {

@@ -12,14 +12,18 @@ import {
   afterPromises,
   afterResponse,
   type HeldLease,
+  isInDoubt,
   type LeaseStep,
   leaseStepOf,
+  startGraceMs,
 } from "./lease-rules.ts";
 
 const tickMs = 250;
 const renewEveryMs = 5_000;
 /** The pause after a renewal that no leader has confirmed. */
 const retryMs = 1_000;
+/** A gap of this length between two ticks is a stall, in which a renewal was missed. */
+const stallMs = renewEveryMs;
 
 /** Keeps the leases across restarts of the daemon. */
 export interface LeaseStore {
@@ -38,6 +42,8 @@ export interface NodeLeasesDeps {
   readonly activeCopyIdOf: (name: string) => string | undefined;
   /** Stops or kills the tasks that mount the volume. Called repeatedly for as long as its lease is expired. */
   readonly fence: (name: string, step: Exclude<LeaseStep, "run">) => void;
+  /** Freezes the tasks of these leases until the signal aborts. If that fails or ends early, they are fenced instead. */
+  readonly pause?: (leases: readonly HeldLease[], signal: AbortSignal) => Promise<void>;
   /** The databases on shared storage, whose leases cover a task instead of a copy. */
   readonly sharedDatabases?: {
     /** Whether the node may have such a task, and so must ask the leader for its policy. */
@@ -53,6 +59,13 @@ export interface NodeLeasesDeps {
   readonly log: Logger;
 }
 
+/** The leases whose tasks are frozen after a stall, until a leader answers. */
+interface Doubt {
+  readonly copyIds: readonly string[];
+  readonly untilMs: number;
+  readonly end: AbortController;
+}
+
 /** Renews the leases of this node's home copies and shared databases, and fences their tasks when that fails for too long. */
 export class NodeLeases {
   readonly #deps: NodeLeasesDeps;
@@ -64,6 +77,7 @@ export class NodeLeases {
   #session: { readonly address: string; readonly id: string } | undefined;
   #isRenewing = false;
   #nextRenewalMs = 0;
+  #doubt: Doubt | undefined;
 
   constructor(deps: NodeLeasesDeps) {
     this.#deps = deps;
@@ -84,6 +98,7 @@ export class NodeLeases {
 
   async stop(): Promise<void> {
     this.#stop.abort();
+    this.#doubt?.end.abort();
     await this.#saving;
   }
 
@@ -105,10 +120,15 @@ export class NodeLeases {
 
   // Neither the network nor the disk is awaited, so that nothing can delay the fencing.
   async #run(): Promise<void> {
-    const { clock, log } = this.#deps;
+    const { clock, uptimeMs, log } = this.#deps;
+    let tickedMs = uptimeMs();
     while (!this.#stop.signal.aborted) {
       try {
-        if (this.#leases.length > 0) this.#enforce();
+        // One reading serves the whole tick, so that a stall in the middle of it is not taken for an expiry.
+        const [beforeMs, nowMs] = [tickedMs, uptimeMs()];
+        tickedMs = nowMs;
+        if (nowMs - beforeMs >= stallMs) this.#afterStall(nowMs);
+        this.#enforce(nowMs);
         if (!this.#isRenewing && clock.monotonic() >= this.#nextRenewalMs && this.#isNeeded())
           void this.#renew();
       } catch (err) {
@@ -124,11 +144,32 @@ export class NodeLeases {
     return Boolean(this.#leases.length > 0 || isOffered() || sharedDatabases?.mayExist());
   }
 
-  #enforce(): void {
-    const { activeCopyIdOf, fence, sharedDatabases, uptimeMs, log } = this.#deps;
+  #afterStall(nowMs: number): void {
+    const { pause, log } = this.#deps;
+    this.renewSoon();
+    const leases = this.#leases.filter((lease) => isInDoubt(lease, nowMs));
+    if (pause === undefined || leases.length === 0) return;
+    const copyIds = leases.map(({ copyId }) => copyId);
+    const end = new AbortController();
+    this.#doubt?.end.abort();
+    this.#doubt = { copyIds, untilMs: nowMs + startGraceMs, end };
+    log.warn({ copyIds }, "freezing tasks after a stall, until the leader confirms their leases");
+    pause(leases, end.signal)
+      .catch((error) => log.warn({ err: errorMessage(error) }, "could not keep tasks frozen"))
+      .finally(() => end.abort());
+  }
+
+  #enforce(nowMs: number): void {
+    const { activeCopyIdOf, fence, sharedDatabases, log } = this.#deps;
+    const doubt = this.#doubt;
+    const waitingIds =
+      doubt && nowMs < doubt.untilMs && !doubt.end.signal.aborted ? doubt.copyIds : [];
+    const waiting = this.#leases.filter(
+      (it) => waitingIds.includes(it.copyId) && isInDoubt(it, nowMs),
+    );
     for (const lease of this.#leases) {
-      const step = leaseStepOf(lease, uptimeMs());
-      if (step === "run") continue;
+      const step = leaseStepOf(lease, nowMs);
+      if (step === "run" || waiting.includes(lease)) continue;
       const activeId = activeCopyIdOf(lease.name);
       if (lease.isTask) sharedDatabases?.fence(lease.copyId, step);
       else if (activeId === undefined || activeId === lease.copyId) fence(lease.name, step);
@@ -139,6 +180,10 @@ export class NodeLeases {
       );
       this.#update(this.#leases.map((it) => (it === lease ? { ...it, isExpired: true } : it)));
     }
+    if (doubt === undefined || waiting.length > 0) return;
+    this.#doubt = undefined;
+    // The delay lets a SIGKILL from above arrive before the thaw.
+    this.#deps.clock.setTimer(tickMs, () => doubt.end.abort());
   }
 
   async #renew(): Promise<void> {

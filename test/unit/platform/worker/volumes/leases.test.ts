@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { ClusterError } from "../../../../../src/base/errors.ts";
 import { silentLogger } from "../../../../../src/base/log.ts";
 import type { RenewLeasesRequest } from "../../../../../src/gen/skep/RenewLeasesRequest.ts";
@@ -73,7 +74,13 @@ describe("a node's leases", () => {
   const granted = [{ name: "data", copyId: "copy", terms: termsOf("a") }];
   const start = async (save: () => Promise<void> = async () => {}) => {
     const clock = new FakeClock();
-    const world = { managers: "leading" as Managers, suspendedMs: 0, step: "" };
+    const world = {
+      managers: "leading" as Managers,
+      stalledMs: 0,
+      step: "",
+      isFrozen: false,
+      canFreeze: true,
+    };
     const requests: RenewLeasesRequest[] = [];
     const leases = new NodeLeases({
       store: { load: async () => ({ leases: [], isSameBoot: true }), save },
@@ -94,8 +101,14 @@ describe("a node's leases", () => {
       fence(_name, step) {
         world.step = step;
       },
+      async pause(_leases, signal) {
+        if (!world.canFreeze) throw new Error("no freezer");
+        world.isFrozen = true;
+        await once(signal, "abort");
+        world.isFrozen = false;
+      },
       onConfirmed() {},
-      uptimeMs: () => clock.monotonic() + world.suspendedMs,
+      uptimeMs: () => clock.monotonic() + world.stalledMs,
       clock,
       log: silentLogger,
     });
@@ -121,11 +134,26 @@ describe("a node's leases", () => {
     assert.equal(leases.isValid("copy"), true);
   });
 
-  it("run out during a suspend", async () => {
-    const { world, stepAfter } = await start();
-    world.suspendedMs = 3_600_000;
-    assert.equal(await stepAfter("stopped", 500), "kill");
-  });
+  // The step and the freeze, about 1 s, 5 s and 16 s after the stall.
+  const stalls: Record<string, [number, Managers, string, boolean?]> = {
+    "keep their tasks if the leader confirms them": [55_000, "leading", ",,"],
+    "end if the copy was replaced": [3_600_000, "revoking", "kill,kill,kill"],
+    "keep their tasks frozen while nobody answers": [55_000, "silent", "frozen,frozen,kill"],
+    "are not revived by promises": [3_600_000, "stopped", "frozen,frozen,kill"],
+    "can be renewed if they were about to run out": [38_000, "stopped", ",,"],
+    "freeze nothing if they have time left": [20_000, "silent", ",,"],
+    "are enforced at once if nothing can be frozen": [55_000, "silent", "kill,kill,kill", false],
+  };
+  for (const [name, [stalledMs, managers, want, canFreeze = true]] of Object.entries(stalls)) {
+    it(`${name}, after a stall`, async () => {
+      const { world, stepAfter } = await start();
+      Object.assign(world, { stalledMs, canFreeze });
+      const steps: string[] = [];
+      for (const ms of [900, 4_100, 11_000])
+        steps.push((await stepAfter(managers, ms)) + (world.isFrozen ? "frozen" : ""));
+      assert.equal(steps.join(), want);
+    });
+  }
 
   it("end at once when the copy was replaced, and vanish with the policy", async () => {
     const revoked = await start();
