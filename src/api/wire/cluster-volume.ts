@@ -41,6 +41,8 @@ export interface TransferJson {
   Hostname: string;
   CopiedBytes: number;
   TotalBytes: number;
+  /** Set while the switch must wait for the host of a node that is down: why, and how to end the wait. */
+  Wait?: string;
 }
 
 /** A copy other than the valid one. */

@@ -8,6 +8,7 @@ import { type ListBackupsOptions, listBackups } from "./list-backups.ts";
 import type { RestoreOptions } from "./restore-steps.ts";
 import { restoreVolumes } from "./restore-volumes.ts";
 import { type VerifyOptions, verifyVolume } from "./verify-volume.ts";
+import { giveUpHostHelp } from "./volume-texts.ts";
 
 const atHelp = "a backup's ID, or the last one up to a time, a date or an age";
 
@@ -43,6 +44,7 @@ export function addBackupCommands(volume: Command, open: OpenSession): void {
     .option("--alone", "leave the other volumes that its task writes as they are")
     .option("--at <time|id>", atHelp)
     .option("--copy <id>", "with --into: take the data from this stale copy, not from a backup")
+    .option("--give-up-host", giveUpHostHelp)
     .option(
       "--ignore-unreadable",
       "choose among the readable backups, although a later one may exist",

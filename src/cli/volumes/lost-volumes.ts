@@ -2,10 +2,17 @@ import { type ClusterVolumeJson, isTracked } from "../../api/wire/cluster-volume
 import type { ServiceJson } from "../../api/wire/service.ts";
 
 /** The volumes that `volume restore --all` restores: those of databases, then the others in use, then the unused ones. */
-export function lostVolumesInOrder(volumes: readonly ClusterVolumeJson[]): ClusterVolumeJson[] {
+export function lostVolumesInOrder(
+  volumes: readonly ClusterVolumeJson[],
+  givesUpHost = false,
+): ClusterVolumeJson[] {
   const rank = ({ Databases, Users }: ClusterVolumeJson) =>
     Number(Databases === undefined) + Number(Users.length === 0);
-  return volumes.filter(hasLostItsData).sort((a, b) => rank(a) - rank(b));
+  const isWaiting = ({ Transfer }: ClusterVolumeJson) =>
+    Transfer?.Kind === "restore" && Transfer.Wait;
+  return volumes
+    .filter((volume) => hasLostItsData(volume) || (givesUpHost && isWaiting(volume)))
+    .sort((a, b) => rank(a) - rank(b));
 }
 
 /** Says who waits for a volume that has no backup. `reason` is the daemon's message. */

@@ -24,7 +24,7 @@ export async function restoreAllLost(
   if (query.at !== undefined && !query.at.includes(":")) {
     throw invalid("--at", query.at, "a time, because an ID names the backup of only one volume");
   }
-  const lost = lostVolumesInOrder(await session.client.clusterVolumes.list());
+  const lost = lostVolumesInOrder(await session.client.clusterVolumes.list(), options.giveUpHost);
   if (lost.length === 0 && options.quiet !== true) {
     session.print("no volume needs a restore: none is unreachable or lost");
   }

@@ -11,6 +11,7 @@ export interface RestoreOptions extends WaitFlags {
   readonly alone?: boolean;
   readonly at?: string;
   readonly copy?: string;
+  readonly giveUpHost?: boolean;
   readonly ignoreUnreadable?: boolean;
   readonly into?: string;
   readonly node?: string;
@@ -25,6 +26,7 @@ export interface Restore {
     readonly node: string | undefined;
     readonly alone: 1 | undefined;
     readonly allowMetadataLoss: 1 | undefined;
+    readonly giveUpHost: 1 | undefined;
     readonly partial: 1 | undefined;
     readonly volumes?: string;
   };

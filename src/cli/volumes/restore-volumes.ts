@@ -48,6 +48,7 @@ export async function restoreVolumes(
     node,
     alone: options.alone ? 1 : undefined,
     allowMetadataLoss,
+    giveUpHost: options.giveUpHost ? 1 : undefined,
     partial,
   } as const;
   if (name === undefined) return await restoreAllLost(session, query, options);
@@ -74,7 +75,7 @@ async function confirmBackup(session: Session, requested: Restore, options: Rest
 // Like `confirmBackup`, for a stale copy. It asks only if the target exists.
 async function confirmCopy(
   session: Session,
-  { name, query: { node, alone } }: Restore,
+  { name, query: { node, alone, giveUpHost } }: Restore,
   copy: string,
   options: RestoreOptions,
 ) {
@@ -86,5 +87,6 @@ async function confirmCopy(
     session.print(`volume ${into} gets the data of copy ${copy} of volume ${name}${restarts}`);
     await confirm("Restore, and set the present data aside?", options);
   }
-  return () => session.client.clusterVolumes.restoreCopy(name, copy, into, { node, alone });
+  return () =>
+    session.client.clusterVolumes.restoreCopy(name, copy, into, { node, alone, giveUpHost });
 }

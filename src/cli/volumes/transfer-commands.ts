@@ -5,12 +5,14 @@ import { escapeControl } from "../text/escape-control.ts";
 import { parseCopy } from "./remove-volumes.ts";
 import { withUndoHint } from "./undo-hint.ts";
 import { getVolumes } from "./volume-calls.ts";
+import { giveUpHostHelp } from "./volume-texts.ts";
 import { progressLine, waitForTransfer, waitForUsers } from "./wait-for-transfer.ts";
 
 interface TransferOptions extends WaitFlags {
   readonly copy?: string | undefined;
   readonly empty?: boolean;
   readonly alone?: boolean;
+  readonly giveUpHost?: boolean;
 }
 
 /** Adds `skep volume move` and `skep volume use`, which docker does not have. */
@@ -42,6 +44,7 @@ export function addTransferCommands(volume: Command, open: OpenSession): void {
   )
     .option("--copy <id>", "the copy, if the node has several")
     .option("--alone", "do not bring back the copies of other volumes that were replaced with it")
+    .option("--give-up-host", giveUpHostHelp)
     .addOption(new Option("--empty", "start again with a new, empty copy").conflicts("copy"));
 }
 
@@ -53,8 +56,8 @@ async function transfer(
   node: string,
   options: TransferOptions,
 ): Promise<string[]> {
-  const { copy, empty, alone } = options;
-  const query = { node: await nodeRefOf(session, node), copy, empty, alone };
+  const { copy, empty, alone, giveUpHost } = options;
+  const query = { node: await nodeRefOf(session, node), copy, empty, alone, giveUpHost };
   const started = await session.client.clusterVolumes[verb](name, query);
   if (started.TransferID === "") {
     // No transfer was needed, so just show where the volume is.

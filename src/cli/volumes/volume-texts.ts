@@ -17,7 +17,9 @@ export function transferText({
   Hostname,
   CopiedBytes,
   TotalBytes,
+  Wait,
 }: TransferJson): string {
+  if (Stage === "final" && Wait) return Wait;
   if (Stage === "final") {
     return Kind === "move"
       ? `stopping its tasks and copying the rest to ${Hostname}`
@@ -29,6 +31,9 @@ export function transferText({
   const percent = Math.min(100, Math.floor((100 * CopiedBytes) / TotalBytes));
   return `${verb} ${Hostname}: ${percent}% of ${formatBytes(TotalBytes)}`;
 }
+
+/** The help text of `--give-up-host`. */
+export const giveUpHostHelp = "go ahead although the volume's old host answers or holds a lease";
 
 /** Describes the phase of a running backup. */
 export function backupProgressText(running: BackupStatusJson["Running"]): string {

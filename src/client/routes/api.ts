@@ -255,7 +255,7 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     >,
     restoreCopy: this.at("/swarm/volumes/{name}/copies/{copy}/restore/{target}").post<
       volume.TransferStartedJson,
-      Strings<"node"> & Flags<"alone">
+      Strings<"node"> & Flags<"alone" | "giveUpHost">
     >,
   };
   readonly backups = {
@@ -357,9 +357,9 @@ type MetricsQuery = Strings<"service" | "node"> & Flags<"tasks">;
 type TimeSeriesQuery = Period &
   Strings<"name" | "stack" | "service" | "node" | "after"> &
   Record<"kind" | "measures", string | readonly string[]> & { points: number };
-type UseQuery = Strings<"node" | "copy"> & Flags<"empty" | "alone">;
+type UseQuery = Strings<"node" | "copy"> & Flags<"empty" | "alone" | "giveUpHost">;
 type Restore = Strings<"at" | "node" | "volumes"> &
-  Flags<"alone" | "allowMetadataLoss" | "partial">;
+  Flags<"alone" | "allowMetadataLoss" | "giveUpHost" | "partial">;
 type ImageSource = Strings<
   "fromImage" | "tag" | "fromSrc" | "repo" | "message" | "platform" | "changes"
 >;

@@ -81,7 +81,7 @@ export function unreachableAdvice(view: VolumeView, volume: Volume): string {
     return `upgrade Skep there to ${previousVersion} first. Only if the data is gone, ${otherCopyAdvice(volume)}`;
   // Discourage switching to another copy, which would lack the data that the task is still writing.
   if (isHostAnswering(view, volume))
-    return `start skepd there, or repair its link to the managers. Only if the data is gone, ${otherCopyAdvice(volume)}`;
+    return `start skepd there, or repair its link to the managers. Only if the data is gone, switch that host off, and ${otherCopyAdvice(volume)}`;
   return `${node ? "bring the node back" : "let that host join again"}, ${otherCopyAdvice(volume)}`;
 }
 

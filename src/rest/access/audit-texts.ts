@@ -14,7 +14,7 @@ const loggedParameters = [
     " ",
   ),
   ..."rollback to stack node copy at empty alone allowMetadataLoss stale all dryRun".split(" "),
-  ..."rotateWorkerToken rotateManagerToken rotateManagerUnlockKey".split(" "),
+  ..."giveUpHost rotateWorkerToken rotateManagerToken rotateManagerUnlockKey".split(" "),
 ];
 /** Parameters that may repeat. For all other parameters, routes read only the first value. */
 const repeatedParameters = ["t", "names"];

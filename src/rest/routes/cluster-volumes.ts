@@ -88,6 +88,7 @@ async function use(request: RestRequest, { backend }: RestContext): Promise<Repl
     copy: readCopyParam(request),
     empty: queryFlag(request.query, "empty"),
     alone: queryFlag(request.query, "alone"),
+    ...(queryFlag(request.query, "giveUpHost") && { givesUpHost: true }),
   });
   return ok(transferStartedJson(await volumeCall(call)));
 }
@@ -99,6 +100,7 @@ async function clone(request: RestRequest, { backend }: RestContext): Promise<Re
     into: param(request, "target"),
     node: request.query.has("node") ? requireNodeParam(request) : "",
     alone: queryFlag(request.query, "alone"),
+    ...(queryFlag(request.query, "giveUpHost") && { givesUpHost: true }),
   });
   return ok(transferStartedJson(await volumeCall(call)));
 }

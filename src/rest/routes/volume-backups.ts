@@ -138,6 +138,7 @@ async function buildRestoreRequest(request: RestRequest, context: RestContext, i
     ...(confirmed && { isConfirmed: true }),
     alone: isAlone,
     ...(queryFlag(request.query, "allowMetadataLoss") && { allowsMetadataLoss: true }),
+    ...(queryFlag(request.query, "giveUpHost") && { givesUpHost: true }),
     backupAt: toTimestamp(backup.timeMs),
     node: node ?? "",
   };

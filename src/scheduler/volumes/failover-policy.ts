@@ -82,10 +82,19 @@ export function leaseBlocker(
     return `"skep node reboot" has not finished with node ${host}; "skep node update --label-rm ${rebootLabel} ${host}" gives that up`;
   if (holders.some(({ lease }) => !lease))
     return `node ${host} went down before it learned of the policy, so its tasks may be running`;
-  const isMember = (id: string) => id !== node.id && view.get("node", id)?.managerStatus;
-  const hasMembers = (lease: LeaseRecord | null | undefined) =>
-    lease?.managerSets.every(({ nodeIds }) => nodeIds.filter(isMember).length > nodeIds.length / 2);
-  return holders.every(({ lease, hasManagers }) => hasManagers ?? hasMembers(lease))
+  return holders.every(
+    ({ lease, hasManagers }) => hasManagers ?? (lease && hasLeaseManagers(view, node, lease)),
+  )
     ? ""
     : `most of the managers that node ${host} last knew do not answer, so its tasks may be running`;
+}
+
+/** Whether most of the managers that can extend the node's lease are still managers, not counting the node itself. */
+export function hasLeaseManagers(
+  view: Pick<VolumeView, "get">,
+  node: Node,
+  { managerSets }: LeaseRecord,
+): boolean {
+  const isMember = (id: string) => id !== node.id && view.get("node", id)?.managerStatus;
+  return managerSets.every(({ nodeIds }) => nodeIds.filter(isMember).length > nodeIds.length / 2);
 }

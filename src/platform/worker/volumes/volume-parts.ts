@@ -12,6 +12,7 @@ import type { VolumePart } from "./commands/volume-part.ts";
 import { Evictions } from "./transfer/evictions.ts";
 import { Transfers } from "./transfer/transfers.ts";
 import type { VolumeSource } from "./transfer/volume-source.ts";
+import { Comparisons } from "./verify/comparisons.ts";
 import { Verifications } from "./verify/verifications.ts";
 
 export interface VolumePartsDeps
@@ -76,7 +77,13 @@ function createVolumeParts(deps: VolumePartsDeps, session: Session): VolumePart[
     openPeers: () =>
       new ChannelPool({ identity, clock, log, serverRole: "worker", pingsOften: true }),
   });
-  return [transfers, new Evictions({ ...deps, log }), backups, new Verifications(shared)];
+  return [
+    transfers,
+    new Evictions({ ...deps, log }),
+    backups,
+    new Verifications(shared),
+    new Comparisons(shared),
+  ];
 }
 
 // The leader refuses the heartbeat of a session that has ended, so an answer proves that the node is not given up.

@@ -77,6 +77,7 @@ function transferJson(transfer: TransferInfo): TransferJson {
     Hostname: transfer.toHostname,
     CopiedBytes: transfer.copiedBytes,
     TotalBytes: transfer.totalBytes,
+    ...(transfer.wait && { Wait: transfer.wait }),
   };
 }
 

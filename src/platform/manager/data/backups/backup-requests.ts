@@ -16,6 +16,7 @@ import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
+import { checkHostsAreLost, giveUpAwaitedHost } from "../auto-restore/former-host.ts";
 import { noRepositoryText } from "../repository/no-repository.ts";
 import { consistencyGroupOf, isUnused } from "../volumes/consistency-group.ts";
 import { listVolumes } from "../volumes/list-volumes.ts";
@@ -78,14 +79,23 @@ export function requestRestore(
   const [name = ""] = request.ref.split("@");
   const volume =
     tx.get("volume", request.ref) ?? completeObject("volume", { id: request.ref, name });
+  const { allowsMetadataLoss, givesUpHost } = request;
+  const repeated = giveUpAwaitedHost(
+    tx,
+    request.ref,
+    { givesUpHost, nodeId: requestedNode?.id },
+    ({ snapshotId }) => snapshotId !== "" && request.snapshotId.startsWith(snapshotId),
+  );
+  if (repeated) return repeated;
   checkNoTransfer(tx, volume);
   const restored = [request, ...companionsToRestore(tx, volume, request)];
+  const volumeIds = restored.map(({ ref }) => ref);
+  checkHostsAreLost(tx, volumeIds, givesUpHost);
   const kind = "TRANSFER_RESTORE";
   const totalBytes = restored.reduce((sum, saved) => sum + saved.diskBytes, 0);
   const data = { kind, diskBytes: totalBytes } as const;
   const node = restoreTarget(tx, volume, data, requestedNode);
   const transferId = context.newId();
-  const { allowsMetadataLoss } = request;
   for (const { ref, snapshotId, diskBytes, writers } of restored) {
     const backupAt = ownBackupTime(tx, { ...request, ref, snapshotId });
     const plan = {
@@ -93,13 +103,13 @@ export function requestRestore(
       node,
       snapshotId,
       diskBytes,
-      ...defined({ backupAt, allowsMetadataLoss }),
+      ...defined({ backupAt, allowsMetadataLoss, givesUpHost }),
     } as const;
     startTransfer(tx, ref, plan, context, transferId);
     if (request.stack) returnToOwner(tx, ref, request.stack);
     if (writers) recordHostnames(tx, ref, writers.hostnames);
   }
-  return { transferId, volumeIds: restored.map(({ ref }) => ref) };
+  return { transferId, volumeIds };
 }
 
 // The time of the backup, if it is one of the volume that it replaces.

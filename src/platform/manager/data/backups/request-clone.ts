@@ -1,3 +1,4 @@
+import { defined } from "../../../../base/defined.ts";
 import { failedPrecondition, invalidArgument } from "../../../../base/errors.ts";
 import type { CloneCopyRequest } from "../../../../gen/skep/CloneCopyRequest.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
@@ -5,6 +6,7 @@ import type { TransferResponse } from "../../../../gen/skep/TransferResponse.ts"
 import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
 import type { Transaction } from "../../../../store/store-view.ts";
+import { checkHostsAreLost, giveUpAwaitedHost } from "../auto-restore/former-host.ts";
 import { cloneSourceBlocker } from "../volumes/clone-source.ts";
 import { consistencyGroupOf, isUnused } from "../volumes/consistency-group.ts";
 import { chooseCopy, copiesOfRef } from "../volumes/remove-volumes.ts";
@@ -22,7 +24,7 @@ import { restoreTarget } from "./restore-target.ts";
  */
 export function requestClone(
   tx: Transaction,
-  { ref, copy: copyRef, into, alone }: Omit<CloneCopyRequest, "node">,
+  { ref, copy: copyRef, into, alone, givesUpHost }: Omit<CloneCopyRequest, "node">,
   requestedNode: Node | undefined,
   context: TransferContext,
 ): TransferResponse {
@@ -41,7 +43,15 @@ export function requestClone(
   if (blocker !== "") throw failedPrecondition(`volume ${into} cannot be restored: ${blocker}`);
   const [name = ""] = into.split("@");
   const target = tx.get("volume", into) ?? completeObject("volume", { id: into, name });
+  const repeated = giveUpAwaitedHost(
+    tx,
+    into,
+    { givesUpHost, nodeId: requestedNode?.id },
+    (transfer) => transfer.source?.copyId === copy.id,
+  );
+  if (repeated) return repeated;
   checkNoTransfer(tx, target);
+  checkHostsAreLost(tx, [into], givesUpHost);
   const [linked] = alone || isUnused(tx, target) ? [] : consistencyGroupOf(tx, target);
   if (linked !== undefined) {
     throw failedPrecondition(
@@ -50,6 +60,11 @@ export function requestClone(
   }
   const plan = { kind: "TRANSFER_CLONE", diskBytes: copy.sizeBytes } as const;
   const node = restoreTarget(tx, target, plan, requestedNode);
-  const transferId = startTransfer(tx, into, { ...plan, node, source }, context);
+  const transferId = startTransfer(
+    tx,
+    into,
+    { ...plan, node, source, ...defined({ givesUpHost }) },
+    context,
+  );
   return { transferId, volumeIds: [into] };
 }

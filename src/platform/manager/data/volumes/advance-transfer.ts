@@ -10,6 +10,7 @@ import { withRestored } from "../../../../model/backups/late-backups.ts";
 import { timestampMs, toTimestamp } from "../../../../model/time.ts";
 import { copiesOn, hostnameOf, inventoryOf, isDown } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { waitsForFormerHost } from "../auto-restore/former-host.ts";
 import { capabilityBlocker, placementBlocker, sourceBlocker, targetBlocker } from "./blockers.ts";
 import { cloneSourceBlocker } from "./clone-source.ts";
 import { evictableTasksOn, foreignTasksOn } from "./foreign-users.ts";
@@ -20,7 +21,7 @@ import { tasksAtHome } from "./volume-tasks.ts";
 
 /** The count of consecutive failures restarts after this time without a failure. */
 const failuresForgottenMs = 60 * 60_000;
-/** The maximum number of replaced copies in a record. Older copies stay on their nodes until they are pruned. */
+/** The number of replaced copies from which a record forgets ordinary ones. They stay on their nodes until a prune. */
 const replacedMax = 32;
 
 /**
@@ -64,8 +65,10 @@ export function advanceTransfer(
   if (isFinal && stopTaskIds.length > 0) return { volumes, stopTaskIds };
   if (!volumes.every((volume) => isStageDone(volume, node))) return { volumes };
   if (isFinal) {
-    // Ignore tasks on down nodes. Either their lease has expired, or a user accepts that they may still run.
-    const hasWriter = tasks.some((task) => !isDown(view.get("node", task.nodeId)));
+    // A node that is down never reports the end of its tasks, so what is known of its host decides.
+    const hasWriter =
+      tasks.some((task) => !isDown(view.get("node", task.nodeId))) ||
+      volumes.some((volume) => waitsForFormerHost(view, volume));
     const atMs = Math.max(agreedNowMs(view, nowMs), confirmedMs(view));
     return {
       volumes: hasWriter
@@ -192,7 +195,25 @@ function withHomeSwitched(view: StoreView, volume: Volume, node: Node, nowMs: nu
     ...(automatic && { automatic }),
   };
   const details = { at, expires: kind === "TRANSFER_MOVE", ...failover };
-  const old = home?.copyId ? [{ copyId: home.copyId, nodeId: home.nodeId, ...details }] : [];
+  // Equality with the backup proves nothing if the restore may have lost a part of it.
+  const isComparable = wasUnusable && backupAt && !transfer.allowsMetadataLoss;
+  const { id, snapshotId } = transfer;
+  const comparison = {
+    id,
+    copyId: home?.copyId ?? "",
+    snapshotId,
+    outcome: "COMPARISON_PENDING",
+  } as const;
+  const old = home?.copyId
+    ? [
+        {
+          copyId: home.copyId,
+          nodeId: home.nodeId,
+          ...details,
+          ...(isComparable && { comparison }),
+        },
+      ]
+    : [];
   // The record makes the new node wait for a lease before its first task, so the policy applies without a gap.
   const lease = automatic && home?.lease && { lease: { ...home.lease, managerSets: [] } };
   const backups =
@@ -218,9 +239,9 @@ function withRestorePointKept(
   return { ...backups, restorePoint: { ...backups.restorePoint, dataId } };
 }
 
-// Drops the oldest record that does not protect newer writes.
+// Drops the oldest record that does not protect newer writes. Without its record, a prune would delete such a copy.
 function limitReplaced(copies: ReplacedCopy[]): ReplacedCopy[] {
   if (copies.length <= replacedMax) return copies;
-  const dropped = copies.slice(0, -1).find((copy) => !mayHaveNewerWrites(copy)) ?? copies[0];
+  const dropped = copies.slice(0, -1).find((copy) => !mayHaveNewerWrites(copy));
   return copies.filter((copy) => copy !== dropped);
 }

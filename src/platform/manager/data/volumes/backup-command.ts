@@ -9,6 +9,7 @@ import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { repositoryAccess } from "../repository/access.ts";
 import { backupPolicyOf } from "./backup-policy.ts";
+import { pendingComparisonOf } from "./newer-writes.ts";
 import { remainingPauseMs } from "./pause-budget.ts";
 
 /** The backup fields of a node's volume command. Only a node that must run restic gets the repository credentials. */
@@ -16,12 +17,14 @@ export function backupCommandFor(
   view: StoreView,
   volume: Volume,
   nodeId: string,
-): Pick<VolumeOrder, "backup" | "repository" | "verify"> {
+): Pick<VolumeOrder, "backup" | "repository" | "verify" | "compare"> {
   const { backups, transfer } = volume;
   const run = backups?.run?.nodeId === nodeId ? backups.run : null;
   const restore = transfer?.kind === "TRANSFER_RESTORE" ? transfer : null;
   const verify = backups?.verification?.run?.nodeId === nodeId ? backups.verification.run : null;
-  const needsKeys = run !== null || verify !== null || restore?.toNodeId === nodeId;
+  const compare = pendingComparisonOf(volume, nodeId);
+  const needsKeys =
+    run !== null || verify !== null || compare !== undefined || restore?.toNodeId === nodeId;
   const repository = needsKeys ? repositoryAccess(view) : undefined;
   return {
     backup: run && {
@@ -43,6 +46,7 @@ export function backupCommandFor(
       ...(run.group && { group: run.group }),
     },
     ...(verify && { verify }),
+    ...(compare && repository && { compare }),
     ...(repository && { repository }),
   };
 }

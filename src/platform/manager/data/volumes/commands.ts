@@ -15,6 +15,7 @@ import type { StoreEvent } from "../../../../store/objects.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { backupCommandFor } from "./backup-command.ts";
 import { evictableTasksOn } from "./foreign-users.ts";
+import { isComparisonPending } from "./newer-writes.ts";
 import { isReadingBackup, isRestoreQueued } from "./restore-queue.ts";
 
 /** The volume command for a node; undefined if it has nothing to do, or has not reported its volumes. */
@@ -76,7 +77,9 @@ export function volumesAffectedBy(event: StoreEvent, view: StoreView): string[] 
   }
   if (event.table === "cluster") {
     return [...view.all("volume")].flatMap((volume) =>
-      volume.transfer || volume.backups?.run ? volume.id : [],
+      volume.transfer || volume.backups?.run || volume.replaced.some(isComparisonPending)
+        ? volume.id
+        : [],
     );
   }
   if (event.table === "service")

@@ -10,6 +10,7 @@ import {
   undecidedNote,
 } from "../../../../model/volumes/volume-notes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { describeWait } from "../auto-restore/former-host.ts";
 import { transferReportOf, waitsForJob } from "./advance-transfer.ts";
 import { homeSizeOf } from "./blockers.ts";
 import { placementGroupOf } from "./placement-group.ts";
@@ -70,7 +71,8 @@ export function transferInfoOf(view: StoreView, volume: Volume): TransferInfo | 
     report?.totalBytes || (kind === "TRANSFER_MOVE" ? homeSizeOf(view, volume) : 0);
   const copiedBytes = report?.isDone ? totalBytes : Math.min(report?.copiedBytes ?? 0, totalBytes);
   const toHostname = node ? hostnameOf(node) : toNodeId;
-  return { id, kind, stage, toHostname, copiedBytes, totalBytes };
+  const wait = describeWait(view, volume);
+  return { id, kind, stage, toHostname, copiedBytes, totalBytes, ...(wait && { wait }) };
 }
 
 function transferWording(kind: TransferInfo["kind"]): { state: string; verb: string } {
@@ -88,6 +90,7 @@ function transferCondition(view: StoreView, volume: Volume, transfer: TransferIn
   const why = lostHost ? ` by its policy, after the loss of node ${lostHost}` : "";
   const prefix = `${volumeNotePrefix(volume.id)} ${verb} node ${toHostname}${why}`;
   if (stage === "STAGE_FINAL") {
+    if (transfer.wait) return { state, note: `${prefix}: ${transfer.wait}` };
     return { state, note: `${prefix}: its tasks stop${isMove ? ", and the rest is copied" : ""}` };
   }
   if (isRestoreQueued(view, volume)) return { state, note: `${prefix}, after earlier restores` };

@@ -21,7 +21,7 @@ import { volumeNamed } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { cloneReading } from "./clone-readers.ts";
 import { effectiveLabelsOf } from "./foreign-users.ts";
-import { mayHaveNewerWrites } from "./newer-writes.ts";
+import { isComparisonPending, mayHaveNewerWrites } from "./newer-writes.ts";
 import { withOwner } from "./owner.ts";
 import { tasksAtHome, tasksOf, usersOf } from "./volume-tasks.ts";
 
@@ -35,7 +35,7 @@ export const oldCopyRetentionMs = 7 * 24 * 60 * 60 * 1000;
 export function refreshVolume(view: StoreView, stored: Volume): Volume | undefined {
   const owned = withOwner(view, stored);
   const labelled = { ...owned, labels: effectiveLabelsOf(view, owned) };
-  const volume = withLastWrites(view, withOldCopiesPruned(view, withHome(view, labelled)));
+  const volume = withProofs(view, withOldCopiesPruned(view, withHome(view, labelled)));
   const isNeeded =
     volume.home !== null ||
     volume.transfer !== null ||
@@ -114,16 +114,20 @@ function firstHome(view: StoreView, volume: Volume, home: VolumeHome): VolumeHom
   return mayHaveData ? home : null;
 }
 
-// The record keeps the time, because a node does not report it again until it has scanned the copy after a restart.
-function withLastWrites(view: StoreView, volume: Volume): Volume {
+// Records what the nodes have found in the copies from before a failover.
+function withProofs(view: StoreView, volume: Volume): Volume {
   if (!volume.replaced.some(({ failoverKind }) => failoverKind)) return volume;
   const reported = copiesOf(view.all("node"), volume.name).map(({ copy }) => copy);
   const replaced = volume.replaced.map((record) => {
-    const { copyId, nodeId, at, expires, failoverKind } = record;
+    const { copyId, nodeId, at, expires, failoverKind, comparison } = record;
     const copy = failoverKind && reported.find(({ id }) => id === copyId);
     // An empty copy needs no protection. Until it is set aside, the report may predate its last writes.
     if (copy?.state === "COPY_ASIDE" && copy.isEmpty) return { copyId, nodeId, at, expires };
-    return copy?.writtenAt ? { ...record, writtenAt: copy.writtenAt } : record;
+    if (!comparison || !isComparisonPending(record)) return record;
+    const result = inventoryOf(view.get("node", nodeId))?.compared?.comparisons.find(
+      (it) => it.id === comparison.id && it.copyId === copyId,
+    );
+    return result ? { ...record, comparison: { ...comparison, outcome: result.outcome } } : record;
   });
   return { ...volume, replaced };
 }

@@ -64,6 +64,16 @@ export function planRemoval(view: StoreView, ref: string, copyRef: string): Remo
   return removalOf(volume, [located]);
 }
 
+/** Like `planRemoval` of all copies, for an expiry. Only a user deletes a copy that may have newer writes. */
+export function planExpiry(view: StoreView, ref: string): Removal {
+  const removal = planRemoval(view, ref, "");
+  const { volume, copies } = copiesOfRef(view, ref);
+  const keptIds = volume.replaced.filter(mayHaveNewerWrites).map(({ copyId }) => copyId);
+  if (keptIds.length === 0) return removal;
+  const others = copies.filter(({ copy }) => !keptIds.includes(copy.id));
+  return removalOf({ ...volume, home: null, hadHome: true, users: [] }, others);
+}
+
 /**
  * Plans the removal of old, set-aside copies of volumes whose home copy (the valid one) is healthy. With `all`, also
  * removes unused volumes, unless a copy is on a node that is down and might still be using it. A copy that may have

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { defined } from "../../../../base/defined.ts";
 import { ClusterError, failedPrecondition, invalidArgument } from "../../../../base/errors.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { TransferResponse } from "../../../../gen/skep/TransferResponse.ts";
@@ -7,6 +8,7 @@ import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { type CopyOnNode, hostnameOf } from "../../../../model/volumes/copies.ts";
 import { hasOlderGeneration } from "../../../../model/volumes/generation.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
+import { checkHostsAreLost, giveUpAwaitedHost } from "../auto-restore/former-host.ts";
 import { withTransferCancelled } from "./advance-transfer.ts";
 import { consistencyGroupOf, isUnused } from "./consistency-group.ts";
 import { isUnusedByOwner } from "./foreign-users.ts";
@@ -72,7 +74,7 @@ export function requestMove(
  */
 export function requestUse(
   tx: Transaction,
-  { ref, copy, empty, alone }: Omit<UseVolumeRequest, "node">,
+  { ref, copy, empty, alone, givesUpHost }: Omit<UseVolumeRequest, "node">,
   node: Node,
   context: TransferContext,
 ): TransferResponse {
@@ -80,8 +82,18 @@ export function requestUse(
     throw invalidArgument(`volume ${ref}: give either --copy or --empty`);
   }
   const { volume, copies } = copiesOfRef(tx, ref);
+  const kind = empty ? "TRANSFER_EMPTY" : "TRANSFER_USE";
+  const repeated = giveUpAwaitedHost(
+    tx,
+    ref,
+    { givesUpHost, nodeId: node.id },
+    (transfer) => transfer.kind === kind && transfer.copyId.startsWith(copy),
+  );
+  if (repeated) return repeated;
+  const plan = { kind, node, ...defined({ givesUpHost }) } as const;
   if (empty) {
-    const transferId = startTransfer(tx, ref, { kind: "TRANSFER_EMPTY", node }, context);
+    checkHostsAreLost(tx, [ref], givesUpHost);
+    const transferId = startTransfer(tx, ref, plan, context);
     return { transferId, volumeIds: [ref] };
   }
   const onNode = copies.filter((held) => held.node.id === node.id);
@@ -105,10 +117,12 @@ export function requestUse(
     { id: ref, copyId: chosen.copy.id },
     ...(alone ? [] : replacedWith(tx, volume, chosen)),
   ];
+  const volumeIds = switches.map(({ id }) => id);
+  checkHostsAreLost(tx, volumeIds, givesUpHost);
   const transferId = context.newId();
   for (const { id, copyId } of switches)
-    startTransfer(tx, id, { kind: "TRANSFER_USE", node, copyId }, context, transferId);
-  return { transferId, volumeIds: switches.map(({ id }) => id) };
+    startTransfer(tx, id, { ...plan, copyId }, context, transferId);
+  return { transferId, volumeIds };
 }
 
 // Finds the copies replaced by the same transfer. It writes one Raft entry, so they all have the same timestamp.

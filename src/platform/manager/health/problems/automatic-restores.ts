@@ -28,7 +28,10 @@ export function recentRestoreClauses(
   const [from, until] = [backupAt, lastSeenAt].map((time) => utcTimeText(timestampMs(time)));
   const fact = `Skep has restored volume ${volume.id} after the loss of node ${hostname}, and it is now on node ${volume.home?.hostname}`;
   if (!mayLackWrites)
-    return [fact, `no writes are missing, since the old copy had none after the backup of ${from}`];
+    return [
+      fact,
+      `no writes are missing, since the old copy has the same content as the backup of ${from}`,
+    ];
   return [
     fact,
     `the writes from ${from} to ${until} are missing`,

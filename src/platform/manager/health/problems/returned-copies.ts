@@ -6,7 +6,7 @@ import { timestampMs } from "../../../../model/time.ts";
 import { copiesOf, hostnameOf } from "../../../../model/volumes/copies.ts";
 import { volumeSubject } from "../../../../model/volumes/owner.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { hasNewerWrites, mayHaveNewerWrites } from "../../data/volumes/newer-writes.ts";
+import { mayHaveNewerWrites } from "../../data/volumes/newer-writes.ts";
 import { recentRestoreClauses, releaseClauses } from "./automatic-restores.ts";
 import { problemOf } from "./problem.ts";
 
@@ -31,8 +31,10 @@ export function replacedCopyProblems(view: StoreView, volume: Volume, agreedMs: 
 function returnedCopyClauses(view: StoreView, volume: Volume, record: ReplacedCopy): string[] {
   const { id, name } = volume;
   const held =
-    hasNewerWrites(record) &&
-    copiesOf(view.all("node"), name).find(({ copy }) => copy.id === record.copyId);
+    mayHaveNewerWrites(record) &&
+    copiesOf(view.all("node"), name).find(
+      ({ copy }) => copy.id === record.copyId && copy.state === "COPY_ASIDE",
+    );
   if (!held) return [];
   const [host, copy] = [hostnameOf(held.node), record.copyId.slice(0, 12)];
   return [
@@ -48,14 +50,14 @@ function returnedCopyClauses(view: StoreView, volume: Volume, record: ReplacedCo
 function factOf(
   id: string,
   host: string,
-  { failoverKind, backupAt, writtenAt, automatic }: ReplacedCopy,
+  { failoverKind, backupAt, comparison, automatic }: ReplacedCopy,
 ): string {
-  const until = utcTimeText(timestampMs(writtenAt));
+  const verb = comparison?.outcome === "COMPARISON_DIFFERENT" ? "has" : "may have";
   if (backupAt)
-    return `volume ${id} was restored${automatic ? " automatically" : ""} to ${utcTimeText(timestampMs(backupAt))}, but its copy on node ${host} has newer writes, until ${until}`;
+    return `volume ${id} was restored${automatic ? " automatically" : ""} to ${utcTimeText(timestampMs(backupAt))}, but its copy on node ${host} ${verb} newer writes`;
   if (failoverKind === "TRANSFER_EMPTY")
-    return `volume ${id} was started empty, but its copy on node ${host} has the earlier writes, until ${until}`;
+    return `volume ${id} was started empty, but its copy on node ${host} has the earlier writes`;
   const change =
     failoverKind === "TRANSFER_USE" ? "switched to another copy" : "filled with other data";
-  return `volume ${id} was ${change}, and may lack writes that its copy on node ${host} has, until ${until}`;
+  return `volume ${id} was ${change}, and may lack writes that its copy on node ${host} has`;
 }

@@ -14,7 +14,7 @@ import type { Reconciler } from "../../../../store/reconcile-loop.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { RoutedHosts } from "../../certificates/routed-hosts.ts";
 import { cloneReading } from "../../data/volumes/clone-readers.ts";
-import { planRemoval } from "../../data/volumes/remove-volumes.ts";
+import { planExpiry, planRemoval } from "../../data/volumes/remove-volumes.ts";
 import { putVolume } from "../../data/volumes/volume-reconciler.ts";
 import { removeRelease } from "../../images/removed-builds.ts";
 import { removeVariables } from "../variables/stored.ts";
@@ -54,11 +54,11 @@ export function stackRemovalReconciler(remove: Removals): Reconciler {
       if (stops.length + tasks.length > 0) return { changes: stops, wakeAtMs };
       const volumes = volumesOwnedByStack(view, expiry);
       if (volumes.some((volume) => isBusy(view, volume))) return { changes: [], wakeAtMs };
+      const plan = (tx: Transaction, id: string) =>
+        expiry.lifetimeMs > 0 ? planExpiry(tx, id) : planRemoval(tx, id, "");
       return {
         changes: [
-          ...volumes.map(({ id }) =>
-            unlessInUse((tx) => putVolume(tx, planRemoval(tx, id, "").volume)),
-          ),
+          ...volumes.map(({ id }) => unlessInUse((tx) => putVolume(tx, plan(tx, id).volume))),
           ...planObjects(view, stack, remove, nowMs),
           (tx) => cleanUpSites(tx, expiry),
           (tx) => removeVariables(tx, stack),

@@ -17,7 +17,6 @@ export function describeCopy(
   copy: Copy,
   sizeBytes: number,
   containers: readonly string[],
-  writtenAtMs?: number,
 ): VolumeCopy {
   const { id, name, state, isEmpty } = copy;
   return {
@@ -31,7 +30,6 @@ export function describeCopy(
     since: toTimestamp(copy.sinceMs),
     ...(copy.generation !== undefined && { generation: copy.generation }),
     ...((copy.hasWrites || copy.isUntouched === false) && { hasWrites: true }),
-    ...(writtenAtMs !== undefined && { writtenAt: toTimestamp(writtenAtMs) }),
     ...(copy.storage && { storage: copy.storage }),
     ...(copy.adoption?.isFinished === false && { unfinishedAdoption: copy.adoption.project }),
   };

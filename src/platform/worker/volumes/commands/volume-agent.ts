@@ -13,7 +13,6 @@ import { isNoopVolumeCommand } from "../../../../model/volumes/noop-command.ts";
 import type { Copies } from "../../../../worker/volumes/copies/copies.ts";
 import { isActiveOrExternal } from "../../../../worker/volumes/copies/copy.ts";
 import { CopySizes } from "../../../../worker/volumes/copies/copy-sizes.ts";
-import { LastWrites } from "../../../../worker/volumes/copies/last-writes.ts";
 import type { Volumes } from "../../../../worker/volumes/volumes.ts";
 import { usableBytesOf } from "../rsync/free-space.ts";
 import { CopyReconciler } from "./copy-reconciler.ts";
@@ -42,7 +41,6 @@ export class VolumeAgent {
   readonly #deps: VolumeAgentDeps;
   readonly #reconciler: CopyReconciler;
   readonly #generations: Generations;
-  readonly #lastWrites: LastWrites;
   readonly #updates = new EventEmitter().setMaxListeners(0);
   readonly #stop = new AbortController();
   #parts: readonly VolumePart[] = [];
@@ -62,7 +60,6 @@ export class VolumeAgent {
     const commandsFor = (name: string) => this.commandsFor(name);
     this.#reconciler = new CopyReconciler({ ...deps, copies: this.copies, commandsFor });
     this.sizes = new CopySizes(deps.clock);
-    this.#lastWrites = new LastWrites(deps.clock, () => this.reportNow());
     const fingerprintOf = (id: string) => this.sizes.fingerprintOf(id);
     this.#generations = new Generations({
       ...deps,
@@ -177,7 +174,6 @@ export class VolumeAgent {
     await this.copies.disk.runIfHealthy(() => this.#deps.volumes.homes.flush()).catch(() => {});
     const space = await statfs(this.copies.root).catch(() => undefined);
     if (space) this.#freeBytes = nextFreeBytes(this.#freeBytes, Math.max(0, usableBytesOf(space)));
-    void this.#lastWrites.scanNext(this.copies.all());
     let mounted: Set<string> | undefined;
     this.sizes.measureDue(this.copies.all(), {
       usedBytes: space ? (space.blocks - space.bfree) * space.bsize : Number.NaN,
@@ -207,6 +203,7 @@ export class VolumeAgent {
       transfers: reports.flatMap((report) => report.transfers ?? []),
       backups: reports.flatMap((report) => report.backups ?? []),
       ...defined({ verified: reports.find(({ verified }) => verified)?.verified }),
+      ...defined({ compared: reports.find(({ compared }) => compared)?.compared }),
     };
     if (!isDeepStrictEqual(inventory, this.#inventory)) {
       this.#inventory = structuredClone(inventory); // A part may change its reports in place.
@@ -231,7 +228,7 @@ export class VolumeAgent {
     }
     const described = copies.map((copy) => {
       const containers = isActiveOrExternal(copy) ? (standalone.get(copy.name) ?? []) : [];
-      return describeCopy(copy, this.sizes.of(copy.id), containers, this.#lastWrites.of(copy));
+      return describeCopy(copy, this.sizes.of(copy.id), containers);
     });
     const reported = limitCopies(described, { tracked, mounted });
     if (reported.length < copies.length && !this.#hasWarned) {

@@ -5,7 +5,10 @@ import type { Copies } from "../../../../worker/volumes/copies/copies.ts";
 
 /** A part's contribution to the volume inventory. The lists from all parts are concatenated. */
 export type PartReport = Partial<
-  Pick<VolumeInventory, "address" | "missingPrograms" | "transfers" | "backups" | "verified">
+  Pick<
+    VolumeInventory,
+    "address" | "missingPrograms" | "transfers" | "backups" | "verified" | "compared"
+  >
 >;
 
 export interface PartDeps {

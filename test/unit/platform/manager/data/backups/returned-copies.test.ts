@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../../../src/base/assert.ts";
+import type { ComparisonOutcome } from "../../../../../../src/gen/skep/ComparisonOutcome.ts";
 import type { MountInput } from "../../../../../../src/gen/skep/Mount.ts";
 import { confirmedMs } from "../../../../../../src/model/agreed-time.ts";
 import { toTimestamp } from "../../../../../../src/model/time.ts";
@@ -9,6 +10,7 @@ import {
   oldCopyRetentionMs,
   refreshVolume,
 } from "../../../../../../src/platform/manager/data/volumes/refresh-volume.ts";
+import { planExpiry } from "../../../../../../src/platform/manager/data/volumes/remove-volumes.ts";
 import { replacedCopyProblems } from "../../../../../../src/platform/manager/health/problems/returned-copies.ts";
 import { aCluster } from "../../../../../support/fakes/builders.ts";
 import {
@@ -49,22 +51,35 @@ describe("in a swarm with a repository", () => {
   afterEach(() => cluster.stop());
 
   const returns = [
-    { name: "with newer writes", isNodeDown: true, afterMs: 1, want: { named: 1, pruned: 0 } },
-    { name: "without newer writes", isNodeDown: true, afterMs: 0, want: { named: 0, pruned: 1 } },
-    { name: "of an old node", isNodeDown: true, want: { named: 0, pruned: 0 } },
-    { name: "after a rollback", isNodeDown: false, afterMs: 1, want: { named: 0, pruned: 1 } },
-  ];
-  for (const { name, isNodeDown, afterMs, want } of returns) {
+    { name: "that differs", outcome: "COMPARISON_DIFFERENT", want: { named: 1, pruned: 0 } },
+    { name: "that is equal", outcome: "COMPARISON_EQUAL", want: { named: 0, pruned: 1 } },
+    {
+      name: "whose backup is gone",
+      outcome: "COMPARISON_IMPOSSIBLE",
+      want: { named: 1, pruned: 0 },
+    },
+    { name: "with only old file times", want: { named: 1, pruned: 0 } },
+    { name: "after a rollback", isNodeDown: false, want: { named: 0, pruned: 1 } },
+  ] as {
+    name: string;
+    isNodeDown?: boolean;
+    outcome?: ComparisonOutcome;
+    want: { named: number; pruned: number };
+  }[];
+  for (const { name, isNodeDown = true, outcome, want } of returns) {
     it(`a replaced copy ${name} is named ${want.named} and pruned ${want.pruned} times`, async () => {
       const { nodeId } = await replace({ isNodeDown });
-      const report = async (writtenAt: object) => {
+      const command = () => volumeCommandFor(cluster.view, "data", nodeId);
+      const compare = command()?.compare;
+      assert.equal(Boolean(compare), isNodeDown);
+      for (const comparisons of [compare && outcome ? [{ ...compare, outcome }] : [], []]) {
         await cluster.changeInventory(nodeId, ({ copies }) => ({
-          copies: copies.map(({ writtenAt: _, ...copy }) => ({ ...copy, ...writtenAt })),
+          copies: copies.map((copy) => ({ ...copy, writtenAt: toTimestamp(backupMs - 1) })),
+          compared: { comparisons },
         }));
         await cluster.settle(1_000);
-      };
-      if (afterMs !== undefined) await report({ writtenAt: toTimestamp(backupMs + afterMs) });
-      await report({}); // The node's daemon has restarted.
+      }
+      assert.equal(Boolean(command()?.repository), isNodeDown && !outcome);
       await cluster.control.removeService({ ref: "db" });
       await cluster.settle();
       const named = replacedCopyProblems(cluster.view, volume(), 0).length;
@@ -75,6 +90,19 @@ describe("in a swarm with a repository", () => {
       assert.equal(all.copies.length, 2 * want.pruned);
     });
   }
+
+  it("an expiry of the volume spares a copy from before a failover", async () => {
+    const { copyId } = await replace({ isNodeDown: true });
+    await cluster.control.removeService({ ref: "db" });
+    await cluster.settle();
+    const removal = planExpiry(cluster.view, "data");
+    assert.deepEqual(removal.volume.discardedCopyIds, [volume().home?.copyId]);
+    await cluster.memory.store.update((tx) => tx.update("volume", removal.volume));
+    await cluster.settle();
+    assert.deepEqual(await prunedIds(true), []);
+    const { copies } = await cluster.control.removeVolume({ ref: "data", copy: copyId });
+    assert.equal(copies.length, 1);
+  });
 
   it("a copy stays protected when its node starts once without its disk", async () => {
     const { nodeId, copyId } = await replace({ isNodeDown: true });
@@ -125,7 +153,7 @@ describe("in a swarm with a repository", () => {
       await cluster.settle(20_000);
       await cluster.changeNode(nodeId, withState("READY_NODE"));
       await cluster.changeInventory(nodeId, ({ copies }) => ({
-        copies: copies.map((copy) => ({ ...copy, isEmpty, writtenAt: toTimestamp(1) })),
+        copies: copies.map((copy) => ({ ...copy, isEmpty })),
       }));
       await cluster.settle();
       assert.match(

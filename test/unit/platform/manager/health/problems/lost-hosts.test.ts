@@ -1,3 +1,4 @@
+import type { ComparisonOutcome } from "../../../../../../src/gen/skep/ComparisonOutcome.ts";
 import type { NodeInput } from "../../../../../../src/gen/skep/Node.ts";
 import type { Problem } from "../../../../../../src/gen/skep/Problem.ts";
 import type { ReleaseInput } from "../../../../../../src/gen/skep/Release.ts";
@@ -150,6 +151,7 @@ const deployed = (at: number, given: ReleaseInput = {}): ReleaseInput => ({
   steps: [{ action: "STEP_UPDATE" }],
   ...given,
 });
+const compared = (outcome: ComparisonOutcome) => ({ comparison: { outcome } });
 const withoutRelease = tells("restored", /are missing; if that host/);
 
 table(
@@ -179,14 +181,18 @@ table(
     "omits one of another stack": [{ release: deployed(2, { stack: "blog" }) }, withoutRelease],
     "omits one that changed nothing": [{ release: deployed(2, { steps: [] }) }, withoutRelease],
     "goes on as the returned copy, for however long": [
-      { writtenAt: minute(4), hours: 99 },
+      { ...compared("COMPARISON_DIFFERENT"), hours: 99 },
       tells("returned", /restored automatically .* has newer writes/),
     ],
+    "claims nothing that no comparison has shown": [
+      compared("COMPARISON_PENDING"),
+      tells("returned", /may have newer writes/),
+    ],
     "may turn out to have lost nothing": [
-      { writtenAt: minute(0.5) },
+      compared("COMPARISON_EQUAL"),
       tells("lossless", /no writes are missing/),
     ],
-    "is then listed for an hour": [{ writtenAt: minute(0.5), hours: 2 }, []],
+    "is then listed for an hour": [{ ...compared("COMPARISON_EQUAL"), hours: 2 }, []],
     "is not a user's restore": [{ automatic: null }, []],
   },
 );
