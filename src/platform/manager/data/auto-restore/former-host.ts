@@ -42,7 +42,7 @@ export function describeWait(view: StoreView, volume: Volume): string {
   if (transfer?.automatic || !waitsForFormerHost(view, volume)) return "";
   const advice = "if you know that it writes nothing, repeat the command with --give-up-host";
   if (isHostAnswering(view, volume))
-    return `waiting for the host of node ${home?.hostname}, which answers again; ${advice}`;
+    return `waiting for the host of node ${home?.hostname}, which answers; ${advice}`;
   const dueMs = outage?.dueAt && agreedNowMs(view, timestampMs(outage.dueAt));
   const time = dueMs ? `, at about ${utcTimeText(dueMs)}` : "";
   return `waiting until the lease of node ${home?.hostname} has expired${time}; ${advice}`;

@@ -163,7 +163,8 @@ table(
       owner: { stack: "shop" },
       replaced: [{ ...record, backupAt: minute(1), automatic, ...given }],
     });
-    const view = stateWithData({ volume: [volume], release: release ? [release] : [] });
+    const node = [aHolder(1, [{ state: given.comparison ? "COPY_ASIDE" : "COPY_ACTIVE" }])];
+    const view = stateWithData({ node, volume: [volume], release: release ? [release] : [] });
     return replacedCopyProblems(view, volume, hours * 60 * minuteMs);
   },
   {
