@@ -144,11 +144,9 @@ export class AddressFollower {
 export function detectAddresses(
   node: SwarmMember & { readonly state: StoredAddresses },
 ): StoredAddresses {
-  const exists = (link: string) => linkIndex(link) !== 0;
-  // Exclude the swarm's floating IPs, which must not be chosen as the node's new address.
-  const hostInterfaces = Object.entries(networkInterfaces()).map(([link, entries]) => [
-    link,
-    entries?.filter(({ address }) => !node.worker()?.platform?.edge.floating.holds(address)),
-  ]);
-  return redetectAddresses(node.state, { interfaces: Object.fromEntries(hostInterfaces), exists });
+  return redetectAddresses(node.state, {
+    interfaces: networkInterfaces(),
+    exists: (link) => linkIndex(link) !== 0,
+    isFloating: (ip) => node.worker()?.platform?.edge.floating.holds(ip) === true,
+  });
 }

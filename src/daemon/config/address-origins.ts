@@ -21,6 +21,13 @@ export interface AddressOrigin {
    * unambiguous. Other explicit addresses are never changed.
    */
   readonly isSole?: true;
+  /** The addresses that the node left because its host had lost them, oldest first. It returns to the first it can. */
+  readonly former?: readonly FormerAddress[];
+}
+
+interface FormerAddress {
+  readonly ip: string;
+  readonly link: string;
 }
 
 export interface AddressOrigins {
@@ -37,7 +44,12 @@ export interface StoredAddresses extends ChosenAddresses {
 export interface HostLinks {
   readonly interfaces: Interfaces;
   readonly exists: (link: string) => boolean;
+  /** Whether an address is one of the swarm's floating addresses, which a node never takes as its own. */
+  readonly isFloating?: (ip: string) => boolean;
 }
+
+/** Beyond this many former addresses, the second oldest is forgotten. The oldest is the one that the node joined with. */
+const formerMax = 8;
 
 /** The origins of addresses that have just been chosen. */
 export function originsOf(
@@ -64,7 +76,7 @@ export function originsOf(
   };
 }
 
-/** Detects replacements for node addresses that the host has lost. */
+/** Detects replacements for node addresses that the host has lost, and returns to those that it has got back. */
 export function redetectAddresses(node: StoredAddresses, host: HostLinks): StoredAddresses {
   const { listenAddress, advertiseAddress, dataPathAddress } = node;
   const origins = node.origins ?? guessOrigins(node, host.interfaces);
@@ -72,7 +84,7 @@ export function redetectAddresses(node: StoredAddresses, host: HostLinks): Store
   // A node that listens on one address cannot be reached at another.
   const isBound = (ip: string) => ip === hostOf(listenAddress);
   const follow = (ip: string, origin: AddressOrigin | undefined) =>
-    isBound(ip) ? { ip, origin } : redetect(ip, origin, host);
+    isBound(ip) || origin === undefined ? { ip, origin } : nextAddress(ip, origin, host);
   const advertise = follow(advertised, origins?.advertise);
   const dataPath = follow(dataPathAddress, origins?.dataPath);
   return {
@@ -92,21 +104,49 @@ export function lostAddresses(node: StoredAddresses, interfaces: Interfaces): st
   return [...new Set(hostAddresses)].filter((ip) => linkWith(ip, interfaces) === "");
 }
 
+function nextAddress(
+  ip: string,
+  { former: stored = [], ...origin }: AddressOrigin,
+  { interfaces: all, exists, isFloating = () => false }: HostLinks,
+): { readonly ip: string; readonly origin: AddressOrigin } {
+  const interfaces = Object.fromEntries(
+    Object.entries(all).map(([link, entries]) => [
+      link,
+      entries?.filter(({ address }) => !isFloating(address)),
+    ]),
+  );
+  const former = stored.filter((address) => !isFloating(address.ip));
+  const withFormer = (next: AddressOrigin, addresses: readonly FormerAddress[]) =>
+    addresses.length === 0 ? next : { ...next, former: addresses };
+  for (const [at, left] of former.entries()) {
+    // An interface that was missing, and was taken for renamed, may come back with another address.
+    const [successor] = left.link === origin.link ? [] : addressesOn(left.link, ip, interfaces);
+    const own = linkWith(left.ip, interfaces) === "" ? successor : left.ip;
+    if (own !== undefined)
+      return { ip: own, origin: withFormer({ ...origin, link: left.link }, former.slice(0, at)) };
+  }
+  const next = redetect(ip, origin, { interfaces, exists });
+  if (next.ip !== ip && !isFloating(ip)) former.push({ ip, link: origin.link });
+  if (former.length > formerMax) former.splice(1, 1);
+  return { ip: next.ip, origin: withFormer(next.origin, former) };
+}
+
+/** The usable addresses of a link that are of the same family as `ip`. */
+function addressesOn(link: string, ip: string, interfaces: Interfaces): string[] {
+  return usableAddresses(interfaces[link])
+    .map(({ address }) => address)
+    .filter((address) => address.includes(":") === ip.includes(":"));
+}
+
 // Stay on the same interface as long as it exists, because at boot a VPN may get its address before the network card.
 function redetect(
   ip: string,
-  origin: AddressOrigin | undefined,
+  origin: AddressOrigin,
   { interfaces, exists }: HostLinks,
-) {
-  if (origin === undefined) return { ip, origin };
-  const isSameFamily = (address: string) => address.includes(":") === ip.includes(":");
-  const addressesOn = (link: string) =>
-    usableAddresses(interfaces[link]).flatMap(({ address }) =>
-      isSameFamily(address) ? address : [],
-    );
+): { readonly ip: string; readonly origin: AddressOrigin } {
   const hostHasIp = linkWith(ip, interfaces) !== "";
   if (origin.named === "address") {
-    const [next, ...more] = addressesOn(origin.link);
+    const [next, ...more] = addressesOn(origin.link, ip, interfaces);
     const { link, named } = origin;
     if (hostHasIp) {
       const isSole = next === ip && more.length === 0;
@@ -119,7 +159,7 @@ function redetect(
   // If an auto-detected interface is gone and the host has a single address, assume that the interface was renamed.
   const isRenamed = origin.named === "nothing" && !exists(origin.link) && all.length === 1;
   const link = (isRenamed && all[0]?.name) || origin.link;
-  const [next] = addressesOn(link);
+  const [next] = addressesOn(link, ip, interfaces);
   return next === undefined ? { ip, origin } : { ip: next, origin: { ...origin, link } };
 }
 

@@ -47,7 +47,7 @@ export class IdentityUpdater {
   }
 
   /**
-   * Gets a new certificate from the leader. A manager whose certificate has expired issues its own when no other
+   * Gets a new certificate from the leader. A manager whose certificate is not valid now issues its own when no other
    * manager does. Throws the errors of `renewCertificate`.
    */
   renew(): Promise<void> {
@@ -125,7 +125,7 @@ export class IdentityUpdater {
     const identity = identityOf(await ca.issueForSelf(csrPem), privateKeyPem, clock);
     log.warn(
       { reason: errorMessage(reason) },
-      "this manager issued itself a new certificate, because its old one had expired",
+      "this manager issued itself a new certificate, because its old one is not valid by its clock",
     );
     return identity;
   }

@@ -96,6 +96,36 @@ describe("the addresses of a node whose host has changed", () => {
       assert.equal(`${advertiseAddress} ${dataPathAddress}`, want);
     });
   }
+
+  const eth0 = (...numbers: number[]) => `eth0=${numbers.map((n) => `10.0.0.${n}`)}`;
+  const many = Array.from({ length: 20 }, (_, at) => eth0(at + 2));
+  const histories: [name: string, node: StoredAddresses, steps: string[], want: number][] = [
+    ["return to their own", joined(one), [eth0(2), eth0(2, 1)], 1],
+    ["return to a given one", given(one), [eth0(2), eth0(2), eth0(2, 1)], 1],
+    ["return after a second detour", joined(one), [eth0(2), eth0(3), eth0(3, 2, 1)], 1],
+    ["return to a later one", joined(one), [eth0(2), eth0(3), eth0(3, 2)], 2],
+    ["return after many changes", joined(one), [...many, eth0(21, 1)], 1],
+    ["forget what they borrowed", joined(one), [eth0(2), eth0(1), eth0(3), eth0(3, 2)], 3],
+    ["return from a VPN to a late card", joined(one), ["wg0=10.9.0.1", two], 1],
+    ["follow that card", joined(one), ["wg0=10.9.0.1", `wg0=10.9.0.1 ${eth0(2)}`], 2],
+  ];
+  for (const [name, node, steps, want] of histories) {
+    it(name, () => {
+      const step = (state: StoredAddresses, links: string) => redetectAddresses(state, host(links));
+      const last = steps.reduce(step, node);
+      assert.equal(last.advertiseAddress, `10.0.0.${want}:2377`);
+      assert.equal(last.dataPathAddress, `10.0.0.${want}`);
+      assert.equal(step(last, steps.at(-1) ?? "").advertiseAddress, last.advertiseAddress);
+      assert.ok((last.origins?.advertise?.former?.length ?? 0) <= 8);
+    });
+  }
+
+  it("never return to a floating address that they took before they knew it", () => {
+    const borrowed = redetectAddresses(joined(one), host(eth0(9)));
+    const isFloating = (ip: string) => ip === "10.0.0.9";
+    const left = redetectAddresses(borrowed, { ...host(eth0(9, 2)), isFloating });
+    assert.equal(redetectAddresses(left, host(eth0(9, 2))).dataPathAddress, "10.0.0.2");
+  });
 });
 
 describe("addressProblems", () => {
