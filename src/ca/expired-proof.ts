@@ -1,6 +1,8 @@
-import { createPrivateKey, sign, verify } from "node:crypto";
+import { createPrivateKey, sign, verify, type X509Certificate } from "node:crypto";
 import { ClusterError } from "../base/errors.ts";
 import type { ExpiredCertificateProof } from "../gen/skep/ExpiredCertificateProof.ts";
+import type { Meta } from "../gen/skep/Meta.ts";
+import { timestampMs } from "../model/time.ts";
 import type { TlsIdentity } from "../rpc/credentials.ts";
 import { type PeerIdentity, parsePeerSubject } from "../rpc/roles.ts";
 import { readCertificate, subjectOf, validityOf } from "./x509/certificate.ts";
@@ -47,6 +49,8 @@ export function checkExpiredProof(
     readonly graceMs: number;
     /** The PEM chain that was last issued to a node; undefined for an unknown node. */
     lastOf(nodeId: string): string | undefined;
+    /** When the node's object was created and last changed, by the cluster clock. */
+    metaOf?(nodeId: string): Meta | null | undefined;
   },
 ): PeerIdentity {
   if (proof.certificate.length > proofBytesMax) throw invalidProof("it is too large");
@@ -54,7 +58,7 @@ export function checkExpiredProof(
   const certificate = parseCertificate(pem);
   const peer = parsePeerSubject(subjectOf(certificate), cluster.clusterId);
   if (peer instanceof Error) throw invalidProof(peer.message);
-  if (cluster.nowMs - validityOf(certificate).untilMs > cluster.graceMs) {
+  if (cluster.nowMs - graceStartMs(certificate, cluster.metaOf?.(peer.nodeId)) > cluster.graceMs) {
     throw invalidProof(
       `it expired on ${certificate.validTo}, which is too long ago; leave and join again`,
     );
@@ -74,6 +78,13 @@ export function checkExpiredProof(
     throw invalidProof("the request is not signed by its key");
   }
   return peer;
+}
+
+// A certificate that expired before its node existed was issued under a clock that was behind. The cluster clock never
+// goes back, so the node's last change is no earlier than the true time of issue.
+function graceStartMs(certificate: X509Certificate, meta: Meta | null | undefined): number {
+  const { untilMs } = validityOf(certificate);
+  return meta && untilMs < timestampMs(meta.createdAt) ? timestampMs(meta.updatedAt) : untilMs;
 }
 
 function parseCertificate(pem: string): ReturnType<typeof readCertificate> {

@@ -8,6 +8,7 @@ import {
   type TLSSocket,
 } from "node:tls";
 import { ChannelCredentials } from "@grpc/grpc-js";
+import { backdateRoots } from "../base/backdate-roots.ts";
 import { dialOptions } from "../base/dial-options.ts";
 import { splitHostPort } from "../base/ip.ts";
 import { closeDeadConnections } from "../base/kernel/dead-connections.ts";
@@ -42,7 +43,7 @@ export interface IdentitySource {
 /** TLS options that servers and clients have in common. */
 export function contextOptions(identity: TlsIdentity): SecureContextOptions {
   return {
-    ca: identity.rootCaPem,
+    ca: backdateRoots(identity.rootCaPem),
     cert: identity.certificatePem,
     key: identity.privateKeyPem,
     minVersion: "TLSv1.2",

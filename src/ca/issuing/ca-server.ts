@@ -207,6 +207,7 @@ function renewingPeer(
       nowMs: clock.now(),
       graceMs: renewalGraceMs(clusterSettingsOf(cluster).nodeCertExpiryMs),
       lastOf: (nodeId) => state.node(nodeId)?.certificate?.certificate.toString(),
+      metaOf: (nodeId) => state.node(nodeId)?.meta,
     });
   } catch (error) {
     limiter.recordFailure(host);

@@ -34,21 +34,16 @@ export interface IssueRequest {
 
 /**
  * Issues the certificate (PEM) of a node, with the same names as Swarm: CN is the node id, OU the role and O the
- * cluster. Throws INVALID_ARGUMENT for a bad request, FAILED_PRECONDITION when the root is not valid now.
+ * cluster. Throws INVALID_ARGUMENT for a bad request, FAILED_PRECONDITION when the root has expired.
  */
 export function issueCertificate(request: IssueRequest): string {
   const { nodeId, role, clusterId, nowMs } = request;
   const publicKey = publicKeyOfCsr(request.csrPem);
   const root = parseRootCa({ certificatePem: request.rootCert, privateKeyPem: request.rootKey });
-  const { fromMs: rootFromMs, untilMs: rootUntilMs } = validityOf(root.certificate);
+  const rootUntilMs = validityOf(root.certificate).untilMs;
   if (rootUntilMs <= nowMs) {
     throw failedPrecondition(
       "the cluster's root certificate has expired by this manager's clock; check the clock, or rotate the root",
-    );
-  }
-  if (rootFromMs > nowMs) {
-    throw failedPrecondition(
-      "the cluster's root certificate is not valid yet by this manager's clock; correct the clock",
     );
   }
   const lifeMs = Math.max(request.expiryMs, nodeCertLifeMinMs);

@@ -19,6 +19,8 @@ import { pemOf } from "../x509/pem.ts";
 
 const yearMs = 365.25 * 24 * 3_600_000;
 const rootLifeMs = 20 * yearMs;
+/** This date has passed, so a clock that shows an earlier one must not shorten the life of a root. */
+const pastMs = Date.UTC(2026, 0);
 /** Certificates are valid from an hour before they are issued, so that nodes with a slow clock accept them. */
 export const backdateMs = 3_600_000;
 
@@ -34,7 +36,7 @@ export interface RootCa {
   readonly privateKey: KeyObject;
 }
 
-/** Creates a self-signed P-256 root that is valid for 20 years. */
+/** Creates a self-signed P-256 root. It is valid for 20 years, and since 1970, because the clock may be ahead. */
 export function createRootCa(nowMs: number, commonName = "swarm-ca"): RootCaPem {
   const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const name = distinguishedName([oids.commonName, commonName]);
@@ -43,8 +45,8 @@ export function createRootCa(nowMs: number, commonName = "swarm-ca"): RootCaPem 
     issuerKey: privateKey,
     subject: name,
     publicKey,
-    notBeforeMs: nowMs - backdateMs,
-    notAfterMs: nowMs + rootLifeMs,
+    notBeforeMs: 0,
+    notAfterMs: Math.max(nowMs, pastMs) + rootLifeMs,
     extensions: [
       extension(oids.basicConstraints, true, sequence(boolean(true))),
       extension(oids.keyUsage, true, bitString(Buffer.from([0x06]), 1)), // keyCertSign, cRLSign

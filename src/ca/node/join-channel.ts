@@ -1,6 +1,7 @@
 import { createSecureContext } from "node:tls";
 import { ChannelCredentials, Client, Metadata, type ServiceError } from "@grpc/grpc-js";
 import { must } from "../../base/assert.ts";
+import { backdateRoots } from "../../base/backdate-roots.ts";
 import { targetOf } from "../../rpc/connections.ts";
 import { callerOptions } from "../../rpc/limits.ts";
 import { serviceDefinition } from "../../rpc/load-proto.ts";
@@ -58,7 +59,7 @@ function credentialsOf(trust: Trust): ChannelCredentials {
     const context = createSecureContext({ minVersion: "TLSv1.2" });
     return ChannelCredentials.createFromSecureContext(context, { rejectUnauthorized: false });
   }
-  const context = createSecureContext({ ca: trust.rootPem, minVersion: "TLSv1.2" });
+  const context = createSecureContext({ ca: backdateRoots(trust.rootPem), minVersion: "TLSv1.2" });
   return ChannelCredentials.createFromSecureContext(context, {
     checkServerIdentity(_host, { subject }) {
       // The root belongs to a single cluster, so the cluster id need not be checked.

@@ -1,9 +1,10 @@
 import { spawnSync } from "node:child_process";
 import { generateKeyPairSync } from "node:crypto";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { makeFolderDurably, syncAndRename, writeFileAtomic } from "../../base/atomic-file.ts";
+import { backdateRoots } from "../../base/backdate-roots.ts";
 import { ClusterError, errnoCode, failedPrecondition } from "../../base/errors.ts";
 import { readKeyPair, validityProblem } from "../../base/tls-files.ts";
 
@@ -118,6 +119,8 @@ async function issue(
       ],
       ...["subjectKeyIdentifier=hash", ...extensions].flatMap((text) => ["-addext", text]),
     ]);
+    if (signerArgs.length === 0)
+      backdateCa(join(tempFolder, files.cert), join(tempFolder, files.key));
     for (const file of Object.values(files))
       await syncAndRename(join(tempFolder, file), join(folder, file));
   } finally {
@@ -125,8 +128,14 @@ async function issue(
   }
 }
 
-function openssl(args: readonly string[]): void {
-  const { status, stderr, error } = spawnSync("openssl", args, { encoding: "utf8" });
+// The clock may be ahead. `openssl req` accepts a start date only from version 3.4, so the CA is signed a second time.
+function backdateCa(certPath: string, keyPath: string): void {
+  const backdated = backdateRoots(readFileSync(certPath, "utf8"));
+  openssl(["x509", "-preserve_dates", "-key", keyPath, "-out", certPath], backdated);
+}
+
+function openssl(args: readonly string[], input = ""): void {
+  const { status, stderr, error } = spawnSync("openssl", args, { encoding: "utf8", input });
   if (status === 0) return;
   const cause =
     errnoCode(error) === "ENOENT" ? "it is not installed" : (error?.message ?? stderr.trim());

@@ -12,6 +12,7 @@ import { createKeyAndCsr } from "../../../src/ca/x509/csr.ts";
 import type { Cluster } from "../../../src/gen/skep/Cluster.ts";
 import type { Node } from "../../../src/gen/skep/Node.ts";
 import { featureNames } from "../../../src/model/features/features.ts";
+import { toTimestamp } from "../../../src/model/time.ts";
 import { ChannelPool } from "../../../src/rpc/channel-pool.ts";
 import type { TlsIdentity } from "../../../src/rpc/credentials.ts";
 import { RpcServer } from "../../../src/rpc/server/rpc-server.ts";
@@ -208,6 +209,19 @@ describe("the CA server and client", () => {
         await assert.rejects(renew(who), want);
       });
     }
+
+    it("counts from the node's last change if a clock that was behind has dated it", async () => {
+      const certificate = { certificate: Buffer.from(ancient.certificatePem) };
+      const renewAfter = (createdDays: number, updatedDays: number) => {
+        const ago = (days: number) => toTimestamp(Date.now() - days * dayMs);
+        const meta = { createdAt: ago(createdDays), updatedAt: ago(updatedDays) };
+        state.nodes.set("worker9", aNode({ id: "worker9", role: "WORKER", certificate, meta }));
+        return renew(ancient);
+      };
+      await assert.rejects(renewAfter(200, 1), /too long ago/);
+      await assert.rejects(renewAfter(96, 95), /too long ago/);
+      assert.equal((await renewAfter(96, 1)).nodeId, "worker9");
+    });
 
     it("is refused for a removed node whose object still exists", async () => {
       const blacklistedCertificates = [{ nodeId: "worker9", expiry: null }];

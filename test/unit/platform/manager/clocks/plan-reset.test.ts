@@ -5,6 +5,7 @@ import { toTimestamp } from "../../../../../src/model/time.ts";
 import { ensureSiteCa } from "../../../../../src/platform/manager/certificates/site-ca.ts";
 import { planReset, writeReset } from "../../../../../src/platform/manager/clocks/plan-reset.ts";
 import { swarmClockProblems } from "../../../../../src/platform/manager/health/problems/node-problems.ts";
+import { datedRoot } from "../../../../support/certificates/dated-root.ts";
 import { aCluster, aNode } from "../../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../../support/fakes/memory-proposer.ts";
 import { having, refused, table } from "../../../../support/tables.ts";
@@ -55,7 +56,9 @@ table(
 describe("the entry of a clock reset", () => {
   it("ends the problem, and replaces what cannot be set back", () => {
     const tx = storeWith({}).begin();
-    const before = ensureSiteCa(tx, clocks.clusterMs);
+    const { certificatePem: certificate, privateKeyPem: key } = datedRoot(clocks.clusterMs);
+    const before = { certificate, key };
+    tx.update("cluster", { ...must(tx.cluster(), "the cluster"), siteCa: before });
     writeReset(tx, planReset(tx, clocks).plan);
     const { siteCa } = must(tx.cluster(), "the cluster");
     assert.deepEqual(swarmClockProblems(tx), []);
@@ -64,6 +67,12 @@ describe("the entry of a clock reset", () => {
       [tx.get("expiry", "wrong")?.at, !tx.get("expiry", "right")?.at],
       [null, false],
     );
+  });
+
+  it("keeps a CA for sites that was created under the wrong clock", () => {
+    const tx = storeWith({}).begin();
+    ensureSiteCa(tx, clocks.clusterMs);
+    assert.equal(planReset(tx, clocks).plan.replacesSiteCa, false);
   });
 });
 
