@@ -41,6 +41,8 @@ export interface HostState {
   readonly proxyProblems?: readonly Problem[] | undefined;
   /** Problems caused by a change of the host's address. */
   readonly addressProblems?: readonly Problem[];
+  /** Clocks that keep this node from the managers. */
+  readonly clockProblems?: readonly Problem[];
   /** Default ports of a cluster that other programs use, such as "2377/tcp". */
   readonly heldPorts: readonly string[];
   /** The port on which this worker serves images; 0 or absent on other nodes. */
@@ -133,9 +135,11 @@ const checks: Readonly<Record<string, (host: HostState) => readonly Problem[]>> 
   disk: ({ shortages }) => shortageProblems(shortages, "disk", "inodes", ...diskFaults),
   memory: ({ shortages }) => shortageProblems(shortages, "memory"),
   pids: ({ shortages }) => shortageProblems(shortages, "pids"),
-  clock: ({ certificate, nowMs }) =>
-    certificate === undefined || (nowMs >= certificate.fromMs && nowMs <= certificate.toMs)
-      ? []
+  clock: ({ certificate, nowMs, clockProblems = [] }) =>
+    clockProblems.length > 0 ||
+    certificate === undefined ||
+    (nowMs >= certificate.fromMs && nowMs <= certificate.toMs)
+      ? clockProblems
       : [
           {
             problem: `by this host's clock (${timeText(nowMs)}) its certificate is not valid: that is valid from ${timeText(certificate.fromMs)} to ${timeText(certificate.toMs)}`,

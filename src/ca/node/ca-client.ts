@@ -17,6 +17,7 @@ import { type JoinToken, parseJoinToken, verifyDigest } from "../join-token.ts";
 import { readCertificate, subjectOf, validityOf } from "../x509/certificate.ts";
 import { createKeyAndCsr, type KeyAndCsr } from "../x509/csr.ts";
 import { isTrusted } from "../x509/trust.ts";
+import { findClockRefusal } from "./clock-refusal.ts";
 import { callNodeCa } from "./join-channel.ts";
 
 const callTimeoutMs = 10_000;
@@ -83,7 +84,8 @@ export interface JoinRequest {
 
 /**
  * Joins a cluster as a new node: verifies the cluster's root with the token, creates a key, and gets a certificate from
- * the leader. Throws INVALID_ARGUMENT for a malformed or wrong token, UNAVAILABLE when no manager answers.
+ * the leader. Throws INVALID_ARGUMENT for a malformed or wrong token, FAILED_PRECONDITION for a wrong clock,
+ * UNAVAILABLE when no manager answers.
  */
 export async function joinCluster(
   request: JoinRequest,
@@ -104,6 +106,14 @@ export async function joinCluster(
     dataPathAddress: request.dataPathAddress ?? "",
   };
   const response = await callLeader([request.address], async (address) => {
+    // Checked first, because the leader would create a node whose certificate this host cannot use.
+    const manager = { name: `the manager at ${address}`, address };
+    const refusal = await findClockRefusal(
+      { name: "this node", rootCaPem: rootPem },
+      manager,
+      deps,
+    );
+    if (refusal !== undefined) throw failedPrecondition(refusal);
     if (tunnel) await probeTunnel(tunnel, { address, rootPem, token: input.token }, deps.clock);
     await request.checkManager?.(address);
     return await callNodeCa<IssueNodeCertificateRequestInput, IssueNodeCertificateResponse>(

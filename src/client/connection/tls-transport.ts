@@ -22,12 +22,20 @@ export function tlsTransport(host: string, port: number, settings: TlsSettings):
         if (secure.cert === undefined)
           return "It needs a client certificate: use --tlscert and --tlskey.";
         const problem = validityProblem(secure.cert, Date.now());
-        return `The client certificate ${settings.cert} ${problem ?? "may not be from a CA that the daemon trusts"}.`;
+        return problem === undefined
+          ? `The client certificate ${settings.cert} may not be from a CA that the daemon trusts, or the daemon's clock is wrong.`
+          : `The client certificate ${settings.cert} ${problem}. ${ownClockText()}`;
       }
+      if (/^CERT_(HAS_EXPIRED|NOT_YET_VALID)$/.test(code))
+        return `${ownClockText()} If that is right, correct the clock of ${host}, and replace the daemon's certificate.`;
       if (!/CERT|SIGNATURE/.test(code)) return undefined;
       return `Its certificate must be valid for ${host} and signed by ${settings.ca ?? "a public CA"}.`;
     },
   };
+}
+
+function ownClockText(): string {
+  return `This machine's clock shows ${new Date().toISOString().replace(/\.\d+/, "")}.`;
 }
 
 const warningMs = 14 * 86_400_000;

@@ -2,6 +2,7 @@ import { networkInterfaces } from "node:os";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { ClusterError, failedPrecondition, invalidArgument } from "../../base/errors.ts";
 import { formatHostPort, isLoopback, splitHostPort } from "../../base/ip.ts";
+import { findClockRefusal } from "../../ca/node/clock-refusal.ts";
 import { defaultSwarmPort, workerImagePort } from "../../model/defaults.ts";
 import type { ReconnectOptions, ReconnectResult } from "../../rest/backend/swarm-reconnect.ts";
 import type { Contact } from "../../rpc/discovery/announcement.ts";
@@ -39,6 +40,11 @@ export async function reconnect(
     contacts.some(({ address }) => addresses.includes(address)) ? [] : text,
   );
   if (targets.size > 0 && contacts.length === 0) {
+    const own = { ...node.identity(), name: "this node" };
+    const ask = (address: string) =>
+      findClockRefusal(own, { name: `the node at ${address}`, address }, { clock, signal });
+    const refusal = (await Promise.all([...targets.values()].flat().map(ask))).find(Boolean);
+    if (refusal !== undefined) throw new ClusterError("UNAVAILABLE", refusal);
     const text = `no other node of this swarm answers at ${silent.join(", ")}: check the address, that skepd runs there and is unlocked, and that firewalls allow ${defaultSwarmPort}/tcp to a manager and ${workerImagePort}/tcp to a worker. If that node's certificate has expired, run this command there instead`;
     throw new ClusterError("UNAVAILABLE", text);
   }

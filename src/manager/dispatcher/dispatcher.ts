@@ -40,6 +40,7 @@ import { refuseOutdatedNode } from "./outdated-nodes.ts";
 import { withRecordedPaths } from "./path-reports.ts";
 import type { AttachmentRequest } from "./plan-attachment.ts";
 import { ProbeCommands } from "./probe-commands.ts";
+import { RelayWorkers } from "./relay-workers.ts";
 import { baseSessionMessage } from "./session-message.ts";
 import type { SessionPart } from "./session-part.ts";
 import { SessionRateLimit } from "./session-rate-limit.ts";
@@ -76,6 +77,7 @@ export class Dispatcher {
   readonly #missingHosts: MissingHosts;
   readonly #intake: StatusIntake;
   readonly #attacher: NetworkAttacher;
+  readonly #relays = new RelayWorkers();
   #unsubscribe: () => void = () => {};
   #parts: readonly SessionPart[] = [];
   #stopped = false;
@@ -119,6 +121,7 @@ export class Dispatcher {
     const { store } = this.#deps;
     const feedStarted = this.#feed.start(assignmentParts);
     this.#missingHosts.start();
+    this.#relays.fill(store.view());
     this.#unsubscribe = store.subscribe((events) => this.#apply(events));
     const nodes = [...store.view().all("node")].filter(({ status }) => status?.state !== "DOWN");
     for (const { id } of nodes) this.#liveness.expect(id);
@@ -318,6 +321,7 @@ export class Dispatcher {
       baseSessionMessage(view, nodeId, this.#deps.peers()),
       this.#missingHosts.probeRequestFor(nodeId),
       this.#missingHosts.absentNodesField(),
+      this.#relays.fieldFor(nodeId),
       this.cloneDetector.sessionFieldsFor(nodeId),
       ...this.#parts.map((part) => part.messageFor?.(nodeId)),
     );
@@ -333,7 +337,8 @@ export class Dispatcher {
     for (const part of this.#parts) part.onEvents?.(events);
     for (const event of events) {
       this.#missingHosts.apply(event);
-      if (event.table === "cluster") this.sessions.wakeAll();
+      const hasOtherRelays = this.#relays.apply(event, this.#deps.store.view());
+      if (event.table === "cluster" || hasOtherRelays) this.sessions.wakeAll();
       for (const serviceId of servicesWithImageChanges(event)) this.#announceImages(serviceId);
       if (event.table !== "node") continue;
       const { id } = event.object;

@@ -35,6 +35,7 @@ export interface ManagerPlatformDeps extends CoreManager {
   readonly machine?: ManagerMachine | undefined;
   /** The IP addresses of this node that its host no longer has. */
   readonly lostAddresses?: () => readonly string[];
+  readonly clockRefusal?: () => string | undefined;
   /** Outbound HTTP proxies for webhook and ACME requests. */
   readonly proxies?: Proxies | undefined;
   readonly log: Logger;
@@ -175,7 +176,8 @@ export class ManagerPlatform implements ManagerAdditions {
 
   #self(): OwnAddresses | undefined {
     const self = this.#deps.peers().find(({ nodeId }) => nodeId === this.#deps.nodeId);
-    return self && { ...self, lost: this.#deps.lostAddresses?.() };
+    const { lostAddresses, clockRefusal } = this.#deps;
+    return self && { ...self, lost: lostAddresses?.(), clockRefusal: clockRefusal?.() };
   }
 
   #leader(): PlatformLeader | undefined {

@@ -12,6 +12,7 @@ import { type Clock, systemClock } from "../../base/clock.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import { formatHostPort } from "../../base/ip.ts";
 import type { Logger } from "../../base/log.ts";
+import { clockProtocol } from "../clock-probe.ts";
 import type { IdentitySource } from "../credentials.ts";
 import {
   anonymousBytesMax,
@@ -97,6 +98,10 @@ export class RpcServer {
     const credentials = ServerCredentials.createInsecure();
     const injector = this.#server.createConnectionInjector(credentials);
     const anonymous = this.#anonymousServer.createConnectionInjector(credentials);
+    this.#listener.handle(clockProtocol, (socket) => {
+      socket.write(String(Math.round(this.#nowMs())));
+      socket.destroySoon();
+    });
     this.#listener.handle(grpcProtocol, (socket) => {
       if (socket.authorized) injector.injectConnection(socket);
       else if (this.#admitAnonymous(socket)) anonymous.injectConnection(socket);
@@ -133,6 +138,7 @@ export class RpcServer {
         },
         {
           peerFrom: (certificate) => this.#peerFrom(certificate),
+          checkDates: (address) => this.#checkDates(this.#listener.connectionFrom(address)),
           live: this.#live,
           log: this.#log,
         },
@@ -249,6 +255,7 @@ export class RpcServer {
 
   /** Authorizes the caller and returns its node id, or throws. `terminate` is called if its access is revoked later. */
   #admit(socket: TLSSocket, rule: RoleRule, terminate: LiveStream["terminate"]): string {
+    this.#checkDates(socket);
     const certificate = certificateOf(socket);
     const check = (): PeerIdentity => {
       const peer = this.#peerFrom(certificate);
@@ -259,6 +266,21 @@ export class RpcServer {
     this.#live.add(stream);
     socket.once("close", () => this.#live.delete(stream));
     return stream.nodeId;
+  }
+
+  /** Throws UNAUTHENTICATED if the caller's certificate was refused because of its dates. */
+  #checkDates(socket: TLSSocket | undefined): void {
+    if (!/^CERT_(HAS_EXPIRED|NOT_YET_VALID)$/.test(String(socket?.authorizationError))) return;
+    const { valid_from: from, valid_to: to } = socket?.getPeerCertificate() ?? {};
+    const now = new Date(this.#nowMs()).toISOString();
+    throw new ClusterError(
+      "UNAUTHENTICATED",
+      `the caller's certificate is valid from ${from} to ${to}, but the clock of the called node shows ${now}; check both clocks`,
+    );
+  }
+
+  #nowMs(): number {
+    return (this.#deps.clock ?? systemClock).now();
   }
 
   /** Counts a connection without a certificate. Closes it and returns false when there are too many. */

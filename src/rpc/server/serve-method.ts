@@ -37,6 +37,8 @@ export interface ServedMethod {
 export interface ServeMethodDeps {
   /** Identifies the node that owns a certificate. Throws if that node is refused. */
   readonly peerFrom: (certificate: PeerCertificate | undefined) => PeerIdentity | undefined;
+  /** Throws if the caller at "ip:port" has a certificate that is not valid now. */
+  readonly checkDates: (remoteAddress: string) => void;
   /** Holds each stream while it is open. */
   readonly live: Set<LiveStream>;
   readonly log: Logger;
@@ -45,12 +47,13 @@ export interface ServeMethodDeps {
 /** Adapts a handler for grpc-js: authorizes the caller first, and converts thrown errors to a gRPC status. */
 export function serveMethod(
   { name, handler, rule, requestStream, responseStream }: ServedMethod,
-  { peerFrom, live, log }: ServeMethodDeps,
+  { peerFrom, checkDates, live, log }: ServeMethodDeps,
 ): UntypedHandleCall {
   // There is no certificate unless it was verified with our root.
   const peerOf = (call: AnyCall) => peerFrom(call.getAuthContext()?.sslPeerCertificate);
   const run = async (call: AnyCall, terminate: EndCall): Promise<unknown> => {
     const peer = peerOf(call);
+    if (peer === undefined && rule !== "anyone") checkDates(call.getPeer());
     authorize(rule, peer, name);
     const context = new ServedCall(call, peer);
     if (!requestStream && !responseStream) return await handler(call.request, context);

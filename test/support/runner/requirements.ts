@@ -52,6 +52,7 @@ export const requirements: Readonly<Record<string, readonly string[]>> = {
     "unit/platform/worker/volumes/compare-folders",
   ],
   openssl: [
+    "contract/ca/api-ca",
     "contract/ca/rotation-chains",
     "contract/raft-over-grpc",
     "contract/rpc/relay",

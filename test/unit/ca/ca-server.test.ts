@@ -253,7 +253,7 @@ describe("the CA server and client", () => {
       { address, token: ca.workerToken, availability: "ACTIVE" },
       { clock: ahead },
     );
-    await assert.rejects(joining, /the clocks of this node and of the manager differ/);
+    await assert.rejects(joining, /the clocks of this node and of the manager at .* differ/);
   });
 
   it("refuse a request without certificate and token", async () => {

@@ -8,6 +8,8 @@ import type { StoreView } from "../../../../store/store-view.ts";
 export interface OwnAddresses extends Peer {
   /** Those of the node's IP addresses that its host no longer has. */
   readonly lost?: readonly string[] | undefined;
+  /** Why this manager and another refuse each other, if a clock is the cause. */
+  readonly clockRefusal?: string | undefined;
 }
 
 /** Advice for a manager without a leader whose address is lost, or is not the recorded one; otherwise undefined. */

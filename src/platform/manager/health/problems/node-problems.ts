@@ -30,7 +30,7 @@ export function nodeProblems(view: StoreView, node: Node): Problem[] {
       const wayOut = `to use its host and its volumes again, run "skep swarm leave --force" there, and join it. Then, or if the host is lost, run "skep node rm ${node.id}"`;
       return [problemOf(subject, "node-down", `${text}: ${wayOut}`)];
     }
-    const refusal = outdatedNodeText(node, "it");
+    const refusal = outdatedNodeText(node, "it") ?? node.status.clockRefusal;
     if (refusal !== undefined)
       return [problemOf(subject, "node-down", `node ${name} is down: ${refusal}`)];
     const advice = node.status.hostAnswers
@@ -103,7 +103,7 @@ export function noLeaderProblem(view: StoreView, self?: OwnAddresses): Problem {
     .filter(({ id }) => id !== self?.nodeId)
     .flatMap((node) => outdatedNodeText(node, `manager ${hostnameOf(node)}`) ?? [])
     .map((refusal) => `${refusal}; `);
-  const text = `the swarm has no leader, so nothing is changed or rescheduled${fencing}: ${refusals.join("")}${need}`;
+  const text = `the swarm has no leader, so nothing is changed or rescheduled${fencing}: ${refusals.join("")}${self?.clockRefusal ?? need}`;
   return problemOf(swarmSubject, "no-leader", text);
 }
 
