@@ -7,6 +7,7 @@ import type { Logger } from "../base/log.ts";
 import { headerBytes, headerOffsets } from "./check-query.ts";
 import type { Forwarder } from "./handlers/forward.ts";
 import type { Upstreams } from "./handlers/forward-settings.ts";
+import type { Forwarded } from "./handlers/ipv6-preference.ts";
 import { relayResponse, resolveLocally } from "./handlers/resolve.ts";
 import type { ResolverSockets } from "./sockets/resolver-sockets.ts";
 import type { Transport } from "./sockets/upstream-channel.ts";
@@ -16,8 +17,10 @@ import {
   isTruncated,
   type Query,
   readQuery,
+  responseCodes,
   rotateAnswer,
   withId,
+  writeError,
   writeFormatError,
 } from "./wire.ts";
 import type { Zone } from "./zone.ts";
@@ -43,6 +46,8 @@ interface SandboxResolverDeps {
   readonly forwarder: Forwarder;
   /** False if the forwarder belongs to this sandbox alone, and sends from inside it. */
   readonly forwardsFromHost: boolean;
+  /** See `Ipv6Preference.withholds`. */
+  readonly withholds?: (forwarded: Omit<Forwarded, "namespacePath">) => Promise<boolean>;
   readonly log: Logger;
   readonly clock: Clock;
 }
@@ -198,11 +203,15 @@ export class SandboxResolver {
   }
 
   async #forward(query: Query, zone: Zone, transport: Transport): Promise<Buffer | undefined> {
-    const { forwarder, upstreams } = this.#deps;
+    const { forwarder, upstreams, withholds } = this.#deps;
     if (this.#forwardedCount >= forwardedMax || forwarder.isFull) return undefined;
     this.#forwardedCount += 1;
     try {
-      return relayResponse(query, zone, await forwarder.forward(query, transport, upstreams()));
+      const ask = (asked: Query) => forwarder.forward(asked, transport, upstreams());
+      const response = await ask(query);
+      if (response !== undefined && (await withholds?.({ query, response, ask })))
+        return writeError(query, responseCodes.noError);
+      return relayResponse(query, zone, response);
     } finally {
       this.#forwardedCount -= 1;
     }

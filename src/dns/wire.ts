@@ -162,6 +162,19 @@ export function hasAnswers(packet: Buffer): boolean {
   return packet.readUInt16BE(headerOffsets.answerCount) > 0;
 }
 
+/** The addresses in a response's answers of this type. Throws if the response is malformed. */
+export function addressesIn(packet: Buffer, type: number): string[] {
+  const answers = Packet.parse(packet).answers.filter((answer) => answer.type === type);
+  return answers.flatMap(({ address }) => address ?? []);
+}
+
+/** The same query for another record type. */
+export function withType(query: Query, type: number): Query {
+  const question = Buffer.from(query.question);
+  question.writeUInt16BE(type, question.length - typeAndClassBytes);
+  return { ...query, type, question };
+}
+
 /** The response code of a packet. */
 export function responseCodeOf(packet: Buffer): number {
   return packet.readUInt16BE(headerOffsets.flags) & flagMasks.responseCode;

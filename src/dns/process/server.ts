@@ -16,10 +16,12 @@ import {
 } from "../control/resolver-state.ts";
 import { Forwarder } from "../handlers/forward.ts";
 import type { Upstreams } from "../handlers/forward-settings.ts";
+import { Ipv6Preference } from "../handlers/ipv6-preference.ts";
 import { serverAddresses } from "../named-servers.ts";
 import { SandboxResolver } from "../sandbox-resolver.ts";
 import { hasRedirect, redirectPorts } from "../sockets/port-redirect.ts";
 import { openResolverSockets, type ResolverSockets } from "../sockets/resolver-sockets.ts";
+import { routeSource } from "../sockets/route-source.ts";
 import { channelsIn } from "../sockets/upstream-channel.ts";
 import { copyConmonSocket } from "./conmon-socket.ts";
 import { Zones } from "./zones.ts";
@@ -44,6 +46,7 @@ export interface DnsServerDeps {
 export class DnsServer {
   readonly #deps: DnsServerDeps;
   readonly #forwarder: Forwarder;
+  readonly #preference: Ipv6Preference;
   readonly #zones = new Zones();
   readonly #resolvers = new Map<string, SandboxResolver>();
   #state = emptyState;
@@ -52,6 +55,7 @@ export class DnsServer {
   constructor(deps: DnsServerDeps) {
     this.#deps = deps;
     this.#forwarder = new Forwarder({ ...deps, open: channelsIn() });
+    this.#preference = new Ipv6Preference({ sourceOf: routeSource, clock: deps.clock });
   }
 
   get state(): ResolverState {
@@ -173,6 +177,8 @@ export class DnsServer {
       upstreams,
       forwarder,
       forwardsFromHost,
+      withholds: (forwarded) =>
+        this.#preference.withholds({ ...forwarded, namespacePath: sandbox.namespacePath }),
     });
   }
 }

@@ -22,6 +22,7 @@ import {
   startRouter,
   writePeerImage,
 } from "../../support/networks/ipv6-only-hosts.ts";
+import { lookUpOnce } from "../../support/networks/lookup-load.ts";
 import { previousRelease, releasedBuild } from "../../support/released/released-build.ts";
 import { until } from "../../support/until.ts";
 
@@ -102,6 +103,21 @@ describe("integration: containers on a host with only IPv6", function () {
     await startTask("dual-task", "--network=dual-wide", "-p", "published=8082,target=80,mode=host");
     await answers(pidOf("dual-task"), remotePage, node);
     await answers(router, `${node}:8082/cgi-bin/peer`, `[${globalAddress(router)}]`);
+  });
+
+  it("gives tasks a name's addresses in the host's order, and still those of services", async () => {
+    await startTask("wide-task", "--network=wide");
+    for (const name of ["old-task", "wide-task", "dual-task"]) {
+      assert.equal(await firstAddress(name, "dual.test"), remoteAddress, name);
+      assert.equal(await firstAddress(name, "private.test"), "fd00:99::1", name);
+      // musl and Go sort in other ways than glibc, so they must not see the IPv4 address at all.
+      assert.equal(await lookUpOnce(pidOf(name), "private.test"), undefined, name);
+      assert.equal(await lookUpOnce(pidOf(name), "dual.test"), "192.0.2.99", name);
+    }
+    assert.match(await firstAddress("wide-task", "wide-task"), /^10\./);
+    await shell(daemon.host, "ip route add 192.0.2.0/24 dev eth0");
+    assert.equal(await lookUpOnce(pidOf("wide-task"), "private.test"), "192.0.2.99");
+    await shell(daemon.host, "ip route del 192.0.2.0/24");
   });
 
   it("follows a container to another network", async () => {
@@ -248,6 +264,11 @@ print(receiver.recvfrom(99)[1][1] < 1024)`;
       200,
     );
     pids.set(name, (await inspect(daemon, id)).State.Pid);
+  }
+
+  async function firstAddress(service: string, name: string): Promise<string> {
+    const found = await skep(daemon, "service", "exec", service, "/usr/bin/getent", "ahosts", name);
+    return found.split(" ")[0] ?? "";
   }
 
   async function outboundAddressOf(name: string): Promise<string> {
