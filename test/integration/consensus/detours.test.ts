@@ -114,3 +114,26 @@ describe("a broken path to a manager", function () {
     await assertServed();
   });
 });
+
+describe("a broken path to the only manager, in a swarm without services", function () {
+  this.timeout(300_000);
+  let cluster: TestCluster;
+
+  before(async () => {
+    cluster = await TestCluster.create({ managers: 1, workers: 2 });
+  });
+  after(() => cluster?.destroy());
+
+  it("takes a worker that starts behind it through the other one", async () => {
+    const [leader, worker] = [cluster.first, must(cluster.workers[0], "a worker")];
+    await worker.stop();
+    await worker.host.partition([leader.host]);
+    await worker.start();
+    await until("the detour", waitMs, async () =>
+      JSON.stringify(await getJson(leader, "/swarm/problems")).includes(
+        `port 2377 from ${worker.host.ip} to ${leader.host.ip}`,
+      ),
+    );
+    assert.ok((await nodesOf(leader)).every(({ Status }) => Status.State === "ready"));
+  });
+});

@@ -6,6 +6,7 @@ import {
   getJson,
   nodesOf,
   pidsOf,
+  swarmInfo,
   TestCluster,
 } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
@@ -44,6 +45,21 @@ describe("nodes that joined without --advertise-addr, and whose hosts get other 
     await moveWhileStopped(node(1));
     await untilMeshWorks(node(1));
     assert.deepEqual(await tasks(), before);
+  });
+
+  it("return from a borrowed address when their own is back, even after a restart", async () => {
+    const worker = node(2);
+    const own = ipOf(worker);
+    await hosts.move(worker);
+    await hosts.untilFollowed([node(0), worker]);
+    await worker.stop();
+    await worker.start();
+    await hosts.add(worker, own);
+    await until("the own address", waitMs, async () => (await swarmInfo(worker)).NodeAddr === own);
+    await untilMeshWorks(worker);
+    // The leader lists a worker at the source of its session, which lasts as long as the borrowed address.
+    await hosts.move(worker, own);
+    await hosts.untilFollowed([node(0), worker]);
   });
 
   it("heal as the only manager, which tells its workers", async () => {

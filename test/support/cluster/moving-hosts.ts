@@ -32,6 +32,12 @@ export class MovingHosts {
     for (const { host } of this.#daemons) await host.exec(["ip", "neigh", "flush", "dev", "eth0"]);
   }
 
+  /** Gives the host a further address, at which its node is expected from now on. */
+  async add(daemon: TestDaemon, ip: string): Promise<void> {
+    await daemon.host.exec(["ip", "address", "add", `${ip}/24`, "dev", "eth0"]);
+    this.#ips.set(daemon, ip);
+  }
+
   /** Kills the daemons, gives the hosts in `moves` their new addresses, and starts the daemons again. */
   async restartWith(
     daemons: readonly TestDaemon[],
