@@ -15,7 +15,6 @@ import { homeStateOf } from "../../../../model/volumes/home-state.ts";
 import { volumesOfTask } from "../../../../model/volumes/tracking.ts";
 import { faultNote } from "../../../../model/volumes/volume-notes.ts";
 import { isUp } from "../../../../scheduler/filters/ready.ts";
-import { nodeRefusal } from "../../../../scheduler/reservations/node-refusal.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { foreignTasksOn } from "./foreign-users.ts";
 import { homeSizeOf, unreservedBytesOf } from "./free-space.ts";
@@ -84,9 +83,6 @@ export function spaceBlocker(view: StoreView, volumes: readonly Volume[], node: 
   if (free >= needed) return "";
   return `node ${hostnameOf(node)} has ${formatBytes(free)} free, but needs ${formatBytes(needed)}`;
 }
-
-export { homeSizeOf };
-export const placementBlocker = nodeRefusal;
 
 // Standalone containers and untracked tasks, such as those of global services, would not follow the volume, so they
 // block its transfer. Tasks of other stacks do not, because the transfer stops them.

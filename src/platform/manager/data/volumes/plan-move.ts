@@ -16,15 +16,10 @@ import { volumeNamed } from "../../../../model/volumes/task-volumes.ts";
 import { nodeRefusal } from "../../../../scheduler/reservations/node-refusal.ts";
 import { batchActionsMax } from "../../../../store/store.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import {
-  capabilityBlocker,
-  homeSizeOf,
-  sourceBlocker,
-  spaceBlocker,
-  targetBlocker,
-} from "./blockers.ts";
+import { capabilityBlocker, sourceBlocker, spaceBlocker, targetBlocker } from "./blockers.ts";
 import { canMoveForDeploy } from "./deploy-moves.ts";
 import { isUnusedByOwner } from "./foreign-users.ts";
+import { homeSizeOf } from "./free-space.ts";
 import { ownerOf } from "./owner.ts";
 import { foreignVolumesOf, placementGroupOf, usersToMoveAll } from "./placement-group.ts";
 import { type TransferContext, withTransfer } from "./start-transfer.ts";
