@@ -83,7 +83,12 @@ export function* simulateNodeLoss(
   const pass = new SchedulingPass(nowMs);
   const remaining = infos.map((info) => (info.node.id === node.id ? nodeInfoOf(down, []) : info));
   yield* pass.addNodes(withReservations(scratch, remaining));
-  for (const why of yield* place(scratch, pass, replacements)) {
+  // A database on shared storage gets its node only when its lease has expired, after the other tasks.
+  const round = (isLeased: boolean): Replacements =>
+    new Map([...replacements].filter(([, { lost }]) => failoverMs.has(lost.id) === isLeased));
+  const unplaced = yield* place(scratch, pass, round(false));
+  unplaced.push(...(yield* place(scratch, pass, round(true))));
+  for (const why of unplaced) {
     const { lost, successor } = must(replacements.get(why.taskId), "the replaced task");
     // An empty explanation means a transient wait, unless the task waits for a volume move that can no longer finish.
     if (why.explanation !== "" || isOnVolumeHome(scratch, lost))
