@@ -104,7 +104,9 @@ export function outdatesReservations({ table, object, previous }: StoreEvent): b
   if (table !== "volume") return false;
   return (
     object.transfer?.id !== previous?.transfer?.id ||
-    object.reservation?.nodeId !== previous?.reservation?.nodeId
+    object.reservation?.nodeId !== previous?.reservation?.nodeId ||
+    // Nodes may have gained room while this was written.
+    object.reservation?.obstacle !== previous?.reservation?.obstacle
   );
 }
 
