@@ -3,7 +3,7 @@ import type { Endpoint } from "../client/connection/endpoint.ts";
 
 /** Commands that would do harm if they ran on a different host than the user intended. */
 const hostBoundCommands =
-  /^(swarm (init|join|reconnect|leave|unlock|restore)|(volume|image) (rm|prune)|rmi|system dial-stdio)$/;
+  /^(swarm (init|join|reconnect|claim|accept-state|leave|unlock|restore)|(volume|image) (rm|prune)|rmi|system dial-stdio)$/;
 /** Commands that apply to a single node, which need not be a manager. */
 const nodeLocalCommands =
   /^(ps|inspect|info|version|images|commit|image (ls|inspect)|volume (ls|inspect|create)|builder prune|system doctor)$/;

@@ -7,6 +7,7 @@ import type { CoreLeader, LeaderAdditions } from "./additions.ts";
 import type { NewCluster } from "./cluster-init.ts";
 import { type Loop, startAll } from "./common/loop.ts";
 import { Dispatcher, type DispatcherDeps } from "./dispatcher/dispatcher.ts";
+import { planAcceptance } from "./dispatcher/history-check.ts";
 import { startLeaderLoops } from "./leader-loops.ts";
 import { LogBroker } from "./logs/log-broker.ts";
 import type { RoleManagerDeps } from "./membership/role-manager.ts";
@@ -198,7 +199,11 @@ export class Leadership<Added extends LeaderAdditions = LeaderAdditions> {
 
   async #bootstrap(): Promise<void> {
     const { bootstrap, store } = this.#deps;
-    if (this.#takeOver !== undefined) await store.update(this.#takeOver);
+    if (this.#takeOver !== undefined) {
+      await store.update(this.#takeOver);
+      // Whoever forces a new cluster or restores a backup has chosen this state, although nodes may have seen a newer one.
+      await store.batch(planAcceptance(store.view().all("node")));
+    }
     this.#takeOver = undefined;
     if (bootstrap === undefined) return;
     await store.update((tx) => {

@@ -55,8 +55,6 @@ export interface ManagerDeps extends Pick<CaServerDeps, "startJoinProbe"> {
   readonly identity?: IdentitySource;
   /** Must listen before this manager joins, because the leader connects back to it. */
   readonly server: Pick<RpcServer, "add" | "remove">;
-  /** The id of this run of the manager, for `SessionMessage.leader_epoch`. */
-  readonly epoch?: () => string | undefined;
   /** Monitors host reachability. Without it, the leader relies on probes by other nodes. */
   readonly hosts?: HostWatches;
   readonly clock: Clock;

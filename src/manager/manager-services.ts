@@ -30,12 +30,7 @@ export interface ServingParts extends CoreManager {
 /** Adds a manager's gRPC services to the daemon's server. Returns a function that removes them. */
 export function addManagerServices(
   parts: ServingParts,
-  {
-    server,
-    channels,
-    epoch,
-    startJoinProbe,
-  }: Pick<ManagerDeps, "server" | "channels" | "epoch" | "startJoinProbe">,
+  { server, channels, startJoinProbe }: Pick<ManagerDeps, "server" | "channels" | "startJoinProbe">,
 ): () => void {
   const { store, leaderUpdates, signer, leaderAddress, readBarrier, raft, clock, random } = parts;
   const added: string[] = [];
@@ -55,7 +50,6 @@ export function addManagerServices(
     leaderAddress,
     recordedAddress,
     readBarrier,
-    epoch,
   };
   add("Dispatcher", dispatcherHandlers(dispatcher, leaderUpdates, parts.started), dispatcherRoles);
   const state = createCaState(parts);

@@ -112,6 +112,8 @@ export interface LocalNode {
   joinSwarm(options: JoinSwarmOptions, signal: AbortSignal): Promise<void>;
   /** Throws UNAVAILABLE if no node of the swarm answers at any of the given addresses. */
   reconnectSwarm(options: ReconnectOptions, signal: AbortSignal): Promise<ReconnectResult>;
+  /** Resolves with the node id. Throws FAILED_PRECONDITION unless this machine was refused as a copy of a node. */
+  claimNode(): Promise<string>;
   /** Warnings for the user who runs init or join, such as addresses that other nodes may not reach. */
   swarmWarnings(): readonly string[];
   /** Warnings for the user who publishes ports that programs of this host use. Never rejects. */

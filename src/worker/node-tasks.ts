@@ -10,6 +10,7 @@ import {
   emptyAssignmentSet,
 } from "./agent/assignment-set.ts";
 import type { AssignmentStore } from "./agent/assignment-store.ts";
+import { HistoryGuard } from "./agent/history-guard.ts";
 import { Reporter } from "./agent/reporter.ts";
 import { AttachmentTasks } from "./executor/attachment-tasks.ts";
 import { ContainerTasks } from "./executor/container-task.ts";
@@ -90,6 +91,17 @@ export class NodeTasks {
 
   get set(): AssignmentSet {
     return this.#set;
+  }
+
+  guardHistory(checkpoint: number): HistoryGuard {
+    return new HistoryGuard({
+      checkpoint,
+      assigned: () => this.#set,
+      save: (next) => this.#logFailure(this.#store.saveCheckpoint(next)),
+      keepData: async (taskIds) => {
+        for (const id of taskIds) await this.#core.volumes.disown(containerIdOf(id));
+      },
+    });
   }
 
   /** Resumes the tasks that the previous daemon process stored. */

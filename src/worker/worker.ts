@@ -6,6 +6,7 @@ import type { AssignmentSet } from "./agent/assignment-set.ts";
 import { AssignmentStore } from "./agent/assignment-store.ts";
 import { NodeCommandRunner } from "./agent/command-runner.ts";
 import { DispatcherClient } from "./agent/dispatcher-client.ts";
+import type { HistoryConflict, HistoryGuard } from "./agent/history-guard.ts";
 import { Prober } from "./agent/prober.ts";
 import type { Refusal } from "./agent/refusal.ts";
 import type { SendStatuses } from "./agent/reporter.ts";
@@ -33,6 +34,7 @@ export class Worker<Platform extends WorkerPlatform = WorkerPlatform> implements
   readonly #store: AssignmentStore;
   readonly #tasks: NodeTasks;
   readonly #parts: readonly WorkerPart[];
+  readonly #history: HistoryGuard;
   readonly #client: DispatcherClient;
   /** Is aborted when the session ends. */
   #session: AbortController | undefined;
@@ -41,6 +43,7 @@ export class Worker<Platform extends WorkerPlatform = WorkerPlatform> implements
   private constructor(
     deps: WorkerDeps,
     store: AssignmentStore,
+    checkpoint: number,
     openPlatform?: (core: WorkerCore) => Platform,
   ) {
     const core: WorkerCore = {
@@ -83,10 +86,12 @@ export class Worker<Platform extends WorkerPlatform = WorkerPlatform> implements
         log: deps.log.child({ module: "log-publisher" }),
       }),
     ];
+    this.#history = this.#tasks.guardHistory(checkpoint);
     this.#client = new DispatcherClient({
       ...deps,
       describe: () =>
         Object.assign({}, deps.describe(), ...this.#parts.map((part) => part.describe?.())),
+      history: this.#history,
       listener: this,
       meter: platform?.meter,
       log: deps.log.child({ module: "agent" }),
@@ -102,7 +107,7 @@ export class Worker<Platform extends WorkerPlatform = WorkerPlatform> implements
     openPlatform?: (core: WorkerCore) => Platform,
   ): Promise<Worker<Platform>> {
     const store = await AssignmentStore.open(join(deps.stateDir, "tasks"));
-    const worker = new Worker(deps, store, openPlatform);
+    const worker = new Worker(deps, store, await store.loadCheckpoint(), openPlatform);
     try {
       worker.#core.retainedLogs.start();
       await worker.platform?.logReader.load();
@@ -199,6 +204,11 @@ export class Worker<Platform extends WorkerPlatform = WorkerPlatform> implements
   /** Whether the node is connected to a leader. */
   get hasSession(): boolean {
     return this.#session?.signal.aborted === false;
+  }
+
+  /** Set while the node has no session because the leader's state is older than one that it has seen. */
+  get historyConflict(): HistoryConflict | undefined {
+    return this.#history.conflict;
   }
 
   connected(address: string, send: SendStatuses, attach: RequestAttachment): void {

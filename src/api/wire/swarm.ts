@@ -51,6 +51,12 @@ export interface SwarmJson extends ObjectJson {
   JoinTokens: { Worker: string; Manager: string };
 }
 
+/** The response of POST /swarm/accept-state. */
+export interface AcceptedStateJson {
+  /** The hostnames of the nodes that had seen a newer state. If there are none, nothing has changed. */
+  Nodes: string[];
+}
+
 /** The body of POST /swarm/reconnect. */
 export interface ReconnectJson {
   RemoteAddrs: string[];

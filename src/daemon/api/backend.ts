@@ -172,6 +172,7 @@ function createLocalNode(deps: BackendDeps): Omit<LocalNode, "runDiskCommand"> {
     restoreSwarm: (options, file) => swarm.restore(options, file),
     repository,
     reconnectSwarm: (options, signal) => swarm.reconnect(options, signal),
+    claimNode: () => swarm.claim(),
     unlockSwarm: (key) => swarm.unlock(key),
     unlockKey: () => managerOf(swarm).unlockKey(),
     images: localImages(host.images, events, registries),

@@ -14,8 +14,10 @@ export interface AddressCheckInputs {
   /** The members of Raft at their recorded addresses; none on a worker. */
   readonly managers: readonly { readonly nodeId: string; readonly address: string }[];
   readonly hasSession: boolean;
-  /** The address of a manager that may be an outdated copy. */
-  readonly unfollowedManager?: string | undefined;
+  /** Why the leader's state does not suffice for this node. */
+  readonly historyConflict?: string | undefined;
+  /** The address of another machine that runs as this node. */
+  readonly twin?: string | undefined;
 }
 
 export function addressProblemsOf(member: NodeRunner | undefined): HostProblem[] {
@@ -28,7 +30,8 @@ export function addressProblemsOf(member: NodeRunner | undefined): HostProblem[]
       interfaces: networkInterfaces(),
       managers,
       hasSession,
-      unfollowedManager: member.unfollowedManager,
+      historyConflict: member.worker()?.historyConflict?.text,
+      twin: member.twin,
     }),
     ...(member.isNewManager ? [joinProblem(member.state)] : []),
   ];
@@ -46,7 +49,7 @@ function joinProblem({ advertiseAddress }: MemberState): HostProblem {
 
 /** The problems caused by a change of the host's address that the daemon cannot repair by itself. */
 export function addressProblems(inputs: AddressCheckInputs): HostProblem[] {
-  const { state, interfaces, hasSession, unfollowedManager } = inputs;
+  const { state, interfaces, hasSession, historyConflict, twin } = inputs;
   const { advertiseAddress, movedFrom } = state;
   const problems = lostAddresses(state, interfaces).map((ip) => ({
     problem: `this host no longer has the node's address ${ip}`,
@@ -54,14 +57,21 @@ export function addressProblems(inputs: AddressCheckInputs): HostProblem[] {
       "Other nodes cannot reach this one, so its overlay networks and published ports do not work.",
     remedy: `give the host this address again, or ${replacementAdvice(ip, inputs)}`,
   }));
-  if (hasSession) return problems;
-  if (unfollowedManager !== undefined) {
+  if (twin !== undefined) {
     problems.push({
-      problem: `the swarm's only manager answers at ${unfollowedManager}, but may be an outdated copy, such as a snapshot of its machine`,
-      effect: "This node does not follow it, and counts as down there.",
-      remedy: `start the original if it exists; otherwise run "skep swarm reconnect ${unfollowedManager}" here, which removes the tasks that this manager does not know, with their anonymous volumes`,
+      problem: `another machine runs as this node, at ${twin}`,
+      effect: "Both run tasks and jobs, and their states diverge.",
+      remedy:
+        'compare "skep service ls" and "skep node ls" on both, and shut down the outdated one',
     });
-    return problems;
+  }
+  if (hasSession) return problems;
+  if (historyConflict !== undefined) {
+    const effect = "This node gets no changes, and starts no tasks after a reboot.";
+    return [
+      ...problems,
+      { problem: "this node does not follow the leader", effect, remedy: historyConflict },
+    ];
   }
   if (movedFrom === undefined || problems.length > 0) return problems;
   problems.push({

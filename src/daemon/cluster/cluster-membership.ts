@@ -190,6 +190,31 @@ export class ClusterMembership {
   }
 
   /**
+   * Clears the record that this machine is a copy, and starts the node. Resolves with its id. If the other machine still
+   * runs, this one is refused again.
+   */
+  async claim(): Promise<string> {
+    return await this.#changeMembership(async () => {
+      const { stateDir } = this.#deps;
+      const state = this.#current.node?.state ?? (await stateDir.readMember());
+      if (state?.copyOf === undefined)
+        throw failedPrecondition(
+          "this machine was not refused as a copy of a node, so there is nothing to claim",
+        );
+      await this.#current.stopForTakeover();
+      try {
+        await stateDir.writeMember({ ...state, copyOf: undefined });
+        await this.#current.startFromDisk();
+      } catch (error) {
+        this.#current.markFailed(error);
+        this.#starter.onStartFailed(error);
+        throw error;
+      }
+      return state.nodeId;
+    });
+  }
+
+  /**
    * Leaves the cluster and deletes its state from this node. Throws FAILED_PRECONDITION on a manager without `force`.
    */
   async leave(force: boolean): Promise<void> {
@@ -209,8 +234,10 @@ export class ClusterMembership {
       if (manager !== undefined && !force) {
         throw managerLeaveError(manager.peers().length);
       }
-      // In state "error" the disk may still hold the whole cluster state, with a single file missing.
-      if (member === undefined && !force && existsSync(this.#deps.stateDir.raft)) {
+      // In state "error" the disk may still hold the whole cluster state, with a single file missing. A copy's may
+      // be the newest.
+      const isStopped = member === undefined || member.state.copyOf !== undefined;
+      if (isStopped && !force && existsSync(this.#deps.stateDir.raft)) {
         throw erasingLeaveError();
       }
       await member?.leave();

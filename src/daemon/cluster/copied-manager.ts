@@ -7,18 +7,42 @@ import type { MemberState } from "../state/member-file.ts";
 
 const timeoutMs = 2_000;
 
+export interface CloneCheckDeps {
+  readonly isLocal: (ip: string) => boolean;
+  /** The id of the node of this cluster that answers at a "host:port". */
+  readonly nodeIdAt: (address: string) => Promise<unknown>;
+  readonly writeMember: (state: MemberState) => Promise<void>;
+}
+
 /**
- * Throws FAILED_PRECONDITION if a manager with this node ID already runs on another machine, which means that this one
- * is a clone. Must be called before the manager listens: the leader could not reject a clone before it votes in Raft or
- * leads a cluster of its own.
+ * Throws FAILED_PRECONDITION if this machine is known to be a copy, or if a manager with this node ID already runs on
+ * another machine, which it stores. Must be called before the manager listens: the leader could not reject a clone
+ * before it votes in Raft or leads a cluster of its own.
  */
-export async function checkNotClonedManager(state: MemberState, rootCaPem: string): Promise<void> {
-  if (state.raftId === 0) return; // not a manager
-  const { host, port } = splitHostPort(state.advertiseAddress, 0);
-  const localAddresses = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
-  if (localAddresses.some(({ address }) => canonicalIp(address) === canonicalIp(host))) return;
-  if ((await fetchNodeIdAt(host, port, rootCaPem)) !== state.nodeId) return;
-  throw failedPrecondition(copiedNodeText(state.nodeId, host));
+export async function checkNotClonedManager(
+  state: MemberState,
+  { isLocal, nodeIdAt, writeMember }: CloneCheckDeps,
+): Promise<void> {
+  const { nodeId, raftId, advertiseAddress, copyOf } = state;
+  if (copyOf !== undefined) throw failedPrecondition(copiedNodeText(nodeId, copyOf));
+  const { host } = splitHostPort(advertiseAddress, 0);
+  if (raftId === 0 || isLocal(host) || (await nodeIdAt(advertiseAddress)) !== nodeId) return;
+  await writeMember({ ...state, copyOf: host });
+  throw failedPrecondition(copiedNodeText(nodeId, host));
+}
+
+/** The probes of `checkNotClonedManager` on this host. */
+export function hostProbes(rootCaPem: string): Omit<CloneCheckDeps, "writeMember"> {
+  return {
+    isLocal: (ip) =>
+      Object.values(networkInterfaces()).some((addresses) =>
+        addresses?.some(({ address }) => canonicalIp(address) === canonicalIp(ip)),
+      ),
+    nodeIdAt(address) {
+      const { host, port } = splitHostPort(address, 0);
+      return fetchNodeIdAt(host, port, rootCaPem);
+    },
+  };
 }
 
 // Returns the node ID in the server's certificate; undefined unless a node of this cluster responds.

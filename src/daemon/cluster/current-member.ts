@@ -4,7 +4,7 @@ import type { TlsIdentity } from "../../rpc/credentials.ts";
 import { addressWarnings } from "../config/addresses.ts";
 import type { MemberState } from "../state/member-file.ts";
 import type { SwarmView } from "../state/swarm-view.ts";
-import { checkNotClonedManager } from "./copied-manager.ts";
+import { checkNotClonedManager, hostProbes } from "./copied-manager.ts";
 import type { FirstStart } from "./first-start.ts";
 import { isTemporary } from "./member-starter.ts";
 import { lateMemberText } from "./membership-errors.ts";
@@ -124,6 +124,7 @@ async function resumeMember(deps: MemberDeps): Promise<NodeRunner | undefined> {
   deps.view.markStarting(state);
   await vault.open(state);
   const identity = await vault.loadIdentity();
-  await checkNotClonedManager(state, identity.rootCaPem);
+  const writeMember = (changed: MemberState) => stateDir.writeMember(changed);
+  await checkNotClonedManager(state, { ...hostProbes(identity.rootCaPem), writeMember });
   return await NodeRunner.start(state, identity, deps);
 }

@@ -1,9 +1,7 @@
 import { splitHostPort } from "../../base/ip.ts";
 import type { Node } from "../../gen/skep/Node.ts";
-import type { Task } from "../../gen/skep/Task.ts";
-import type { EpochEnd, ManagerAddress } from "../../rpc/discovery/announcement.ts";
+import type { ManagerAddress } from "../../rpc/discovery/announcement.ts";
 import type { DiscoveryState } from "../../rpc/discovery/discovery-loop.ts";
-import { versionOf } from "../../store/objects.ts";
 
 /** Everything that a node has recorded about the other nodes. */
 export interface RecordedCluster {
@@ -15,15 +13,11 @@ export interface RecordedCluster {
   readonly managers: readonly ManagerAddress[];
   /** The data path addresses of the nodes that share a network with this one. */
   readonly dataPathAddresses: readonly string[];
-  /** The epoch and the Raft index of this node's registration with a swarm's only manager. */
-  readonly registration: EpochEnd | undefined;
-  /** The tasks that are assigned to this node. */
-  readonly tasks: Iterable<Task>;
+  readonly outdated: DiscoveryState["outdated"];
   /** Undefined unless a manager runs on this node. */
   readonly manager:
     | {
         readonly hasLeader: boolean;
-        readonly epochs: readonly EpochEnd[];
         readonly members: readonly ManagerAddress[];
         readonly nodes: readonly Node[];
       }
@@ -49,15 +43,7 @@ export function discoveryStateOf(cluster: RecordedCluster): DiscoveryState {
     ...hostsOf(cluster.dataPathAddresses, false),
     ...others.flatMap((node) => hostsOf(ipsOf(node), isMissing(node))),
   ];
-  const isIsolatedManager =
-    manager !== undefined && (!manager.hasLeader || !others.some(isConnected));
-  const seenIndex = [...cluster.tasks].reduce(
-    (max, task) => Math.max(max, versionOf(task)),
-    cluster.registration?.lastIndex ?? 0,
-  );
-  const seen = { id: cluster.registration?.id ?? "", lastIndex: seenIndex };
-  const epochs = manager?.epochs ?? [];
-  return { managers, hosts, isIncomplete, isIsolatedManager, epochs, seen };
+  return { managers, hosts, isIncomplete, outdated: cluster.outdated };
 }
 
 function isConnected({ status }: Node): boolean {

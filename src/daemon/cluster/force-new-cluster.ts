@@ -78,5 +78,6 @@ export function forcedManagerState(
     raftId: newRaftId(new Set([state.raftId]), random),
     takingOver: "force-new-cluster",
     isRemoved: undefined,
+    copyOf: undefined,
   };
 }

@@ -64,7 +64,7 @@ export interface ManagerHostDeps
       "managerPlatform" | "onRaftFailed" | "clock" | "random" | "log" | "meter"
     > {
   readonly identity: IdentitySource;
-  readonly discovery: Pick<NodeDiscovery, "book" | "serve" | "epoch" | "beginEpoch">;
+  readonly discovery: Pick<NodeDiscovery, "book" | "serve">;
   readonly outdatedManagers: Pick<OutdatedManagers, "admitsMember">;
   readonly proxies: Proxies;
   readonly machine: ManagerMachine | undefined;
@@ -137,7 +137,6 @@ export async function startManagerHost(
       {
         ...deps,
         server,
-        epoch: () => deps.discovery.epoch,
         hosts: hostWatches(server, clock),
         startRaft: async (parts) => {
           raft = await startRaft(parts, options, { ...deps, server, closing });
@@ -154,7 +153,6 @@ export async function startManagerHost(
           });
           closing.push(async () => unsubscribe());
           releaseLinks?.();
-          await deps.discovery.beginEpoch(raft.status().bootIndex);
           return raft;
         },
       },

@@ -1,8 +1,5 @@
 import { errorMessage } from "../../base/errors.ts";
-import { newId } from "../../base/ids.ts";
-import { splitHostPort } from "../../base/ip.ts";
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
-import { copiedNodeText } from "../../model/copied-node.ts";
 import { AddressBook } from "../../rpc/discovery/address-book.ts";
 import type { Contact, ManagerAddress } from "../../rpc/discovery/announcement.ts";
 import {
@@ -15,25 +12,23 @@ import {
   serveDiscovery,
 } from "../../rpc/discovery/exchange-announcements.ts";
 import type { RpcServer } from "../../rpc/server/rpc-server.ts";
-import { versionOf } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
-import type { Refusal } from "../../worker/agent/refusal.ts";
 import type { Worker } from "../../worker/worker.ts";
-import { type MemberState, storedManagers } from "../state/member-file.ts";
+import { storedManagers } from "../state/member-file.ts";
 import type { SwarmMember } from "../state/swarm-view.ts";
 import { discoveryStateOf } from "./discovery-state.ts";
-import { epochEnds, withEpoch } from "./epochs.ts";
 import type { MemberRecord } from "./member-record.ts";
 
 export interface NodeDiscoveryDeps
   extends Pick<DiscoveryDeps, "contact" | "clock" | "random" | "log"> {
   readonly node: Pick<SwarmMember, "isLocked" | "raftStatus"> & {
     manager(): { readonly store: Pick<Store, "view"> } | undefined;
-    worker(): Pick<Worker, "hasSession" | "assigned"> | undefined;
+    worker():
+      | (Pick<Worker, "hasSession" | "assigned"> & Partial<Pick<Worker, "historyConflict">>)
+      | undefined;
   };
   readonly record: Pick<MemberRecord, "state" | "change">;
   readonly isRefused: () => boolean;
-  readonly onRefused: (refusal: Refusal) => void;
   readonly stopping: AbortSignal;
 }
 
@@ -44,15 +39,12 @@ export class NodeDiscovery {
   readonly #loop: DiscoveryLoop;
   /** The managers as the leader has last sent them, or as they were stored. */
   #recorded: readonly ManagerAddress[];
-  #sessionId = "";
-  #registration: MemberState["registration"];
 
   constructor(deps: NodeDiscoveryDeps) {
     const { record, stopping } = deps;
     const { nodeId } = record.state;
     this.#deps = deps;
     this.#recorded = storedManagers(record.state);
-    this.#registration = record.state.registration;
     this.book = new AddressBook(() => ({ nodeId, address: record.state.advertiseAddress }));
     this.book.onChange(() => this.#saveInBackground());
     this.#loop = new DiscoveryLoop({
@@ -60,11 +52,6 @@ export class NodeDiscovery {
       nodeId,
       book: this.book,
       state: () => this.#state(),
-      onCloned: (address) =>
-        deps.onRefused({
-          reason: copiedNodeText(nodeId, splitHostPort(address, 0).host),
-          kind: "copy",
-        }),
       log: deps.log.child({ module: "discovery" }),
     });
     stopping.addEventListener("abort", () => this.#loop.stop());
@@ -98,32 +85,12 @@ export class NodeDiscovery {
     const managers = message.managers.flatMap(({ peer }) => peer ?? []);
     if (managers.length === 0) return;
     this.#recorded = managers;
-    const { sessionId, node, leaderEpoch: id } = message;
-    const hasOnlyManager = managers.length === 1 && managers[0]?.nodeId !== node?.id;
-    // The first registration of a session is enough, and spares a write at each change of the node.
-    if (sessionId !== this.#sessionId || !hasOnlyManager) this.#registration = undefined;
-    if (hasOnlyManager && node && id) this.#registration ??= { id, lastIndex: versionOf(node) };
-    this.#sessionId = sessionId;
     this.#saveInBackground();
   }
 
-  /** The id of this manager's current epoch. */
-  get epoch(): string | undefined {
-    return this.#deps.record.state.epochs?.at(-1)?.id;
-  }
-
-  /** Must be called when Raft has started, before the manager opens sessions. Never rejects. */
-  async beginEpoch(bootIndex: number): Promise<void> {
-    const { record, random, log } = this.#deps;
-    const epochs = withEpoch(record.state.epochs ?? [], { id: newId(random), bootIndex });
-    await record.change({ epochs }).catch((error: unknown) => {
-      log.warn({ err: errorMessage(error) }, "could not store this manager's epoch");
-    });
-  }
-
-  /** See `DiscoveryLoop.unfollowed`. */
-  get unfollowed(): string | undefined {
-    return this.#loop.unfollowed;
+  /** See `DiscoveryLoop.twin`. */
+  get twin(): string | undefined {
+    return this.#loop.twin;
   }
 
   /** Must be called when the node's advertised address has changed. */
@@ -168,12 +135,10 @@ export class NodeDiscovery {
       hasSession: worker.hasSession,
       managers: this.#recorded,
       dataPathAddresses: endpoints.map(({ dataPathAddress }) => dataPathAddress),
-      registration: this.#registration,
-      tasks: worker.assigned().task.values(),
+      outdated: worker.historyConflict?.addresses ?? [],
       manager: raft &&
         view && {
           hasLeader: raft.leaderId !== 0,
-          epochs: epochEnds(record.state.epochs ?? [], raft.lastIndex),
           members: raft.recordedMembers,
           nodes: [...view.all("node")],
         },
@@ -190,12 +155,9 @@ export class NodeDiscovery {
   async #save(): Promise<void> {
     const { record, stopping } = this.#deps;
     const knownManagers = this.managers();
-    const registration = this.#registration;
-    const isStored =
-      JSON.stringify(knownManagers) === JSON.stringify(storedManagers(record.state)) &&
-      registration === record.state.registration;
+    const isStored = JSON.stringify(knownManagers) === JSON.stringify(storedManagers(record.state));
     if (isStored || stopping.aborted) return;
     const managers = knownManagers.map(({ address }) => address);
-    await record.change({ knownManagers, managers, registration });
+    await record.change({ knownManagers, managers });
   }
 }

@@ -1,6 +1,7 @@
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Refusal } from "../../worker/agent/refusal.ts";
+import type { MemberState } from "../state/member-file.ts";
 import type { MemberRecord } from "./member-record.ts";
 
 export interface NodeRefusalDeps {
@@ -35,7 +36,7 @@ export class NodeRefusal {
     if (this.#deps.record.state.isRemoved) this.onRefused({ reason: this.text, kind: "removed" });
   }
 
-  onRefused({ reason, kind }: Refusal): void {
+  onRefused({ reason, kind, original = "" }: Refusal): void {
     const { suspendManager, stopServing, log } = this.#deps;
     if (this.#reason === "") {
       this.#reason = reason;
@@ -47,7 +48,7 @@ export class NodeRefusal {
     // Only a removed or cloned node stops its tasks. After any other rejection they keep running.
     if (kind === "other" || this.#stopping !== undefined) return;
     log.error({ reason }, "stopping this node's tasks and routes; its volumes stay");
-    const stored = kind === "removed" ? this.#saveIsRemoved(true) : undefined;
+    const stored = this.#save(kind === "removed" ? { isRemoved: true } : { copyOf: original });
     this.#stopping = Promise.all([stopServing(), stored]).then(
       () => {},
       (error: unknown) => {
@@ -65,17 +66,17 @@ export class NodeRefusal {
     if (role === "worker") this.#reason = "";
     if (!this.#deps.record.state.isRemoved) return;
     this.#stopping = undefined;
-    void this.#saveIsRemoved(undefined);
+    void this.#save({ isRemoved: undefined });
   }
 
   async idle(): Promise<void> {
     await this.#stopping;
   }
 
-  async #saveIsRemoved(isRemoved: true | undefined): Promise<void> {
-    await this.#deps.record.change({ isRemoved }).catch((error: unknown) => {
+  async #save(change: Pick<MemberState, "isRemoved" | "copyOf">): Promise<void> {
+    await this.#deps.record.change(change).catch((error: unknown) => {
       const err = errorMessage(error);
-      this.#deps.log.warn({ err }, "could not store whether this node is removed");
+      this.#deps.log.warn({ err }, "could not store whether the cluster accepts this node");
     });
   }
 }

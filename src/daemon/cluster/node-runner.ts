@@ -77,7 +77,6 @@ export class NodeRunner {
       record,
       contact: (address, own, signal) => contactNode(address, own, this.identity(), signal),
       isRefused: () => this.refusal !== "",
-      onRefused: (refusal) => this.#onRefused(refusal),
       stopping,
     });
     this.#channels = openNodeChannels(this, this.#identity, stopping, deps);
@@ -209,9 +208,9 @@ export class NodeRunner {
     return await this.#discovery.contact(addresses);
   }
 
-  /** The address of a manager that this node does not follow, because it may be an outdated copy. */
-  get unfollowedManager(): string | undefined {
-    return this.#discovery.unfollowed;
+  /** The address of another machine that runs as this node. */
+  get twin(): string | undefined {
+    return this.#discovery.twin;
   }
 
   /** Advertises other addresses from now on. The listen address must be unchanged. */

@@ -43,7 +43,7 @@ export function stateOfMember(member: NodeRunner, isJoining: boolean): SwarmStat
     manager,
     nodeId,
     nodeAddress,
-    error: member.refusal,
+    error: member.refusal || (member.worker()?.historyConflict?.text ?? ""),
     remoteManagers: member.peers(),
   };
 }

@@ -2,7 +2,7 @@ import { ClusterError, failedPrecondition } from "../../base/errors.ts";
 import { parseJsonRecord } from "../../base/json-record.ts";
 import { replaceNode } from "../../ca/node/replace-node.ts";
 import { unsupportedFeaturesReason } from "../../model/features/features.ts";
-import type { EpochEnd, ManagerAddress } from "../../rpc/discovery/announcement.ts";
+import type { ManagerAddress } from "../../rpc/discovery/announcement.ts";
 import type { AddressOrigins } from "../config/address-origins.ts";
 import { checkFormat, checksumOf, withChecksum } from "./checked-file.ts";
 
@@ -11,12 +11,6 @@ import { checkFormat, checksumOf, withChecksum } from "./checked-file.ts";
  * backup.
  */
 export type TakingOver = "force-new-cluster" | "restore";
-
-/** One run of a manager, and the last index of its Raft log at the start. */
-export interface StoredEpoch {
-  readonly id: string;
-  readonly bootIndex: number;
-}
 
 /** What a node must remember of its swarm to start there again after a restart; stored in `swarm/member.json`. */
 export interface MemberState {
@@ -34,10 +28,6 @@ export interface MemberState {
   readonly origins?: AddressOrigins | undefined;
   /** The previous `advertiseAddress`, until the rest of the swarm has picked up the new one. */
   readonly movedFrom?: string | undefined;
-  /** This node's latest runs as a manager, oldest first. */
-  readonly epochs?: readonly StoredEpoch[];
-  /** The epoch and the Raft index at which a swarm's only manager last registered this worker. */
-  readonly registration?: EpochEnd | undefined;
   /** The data path port, as received when joining. Stored because a worker without networks is never sent it again. */
   readonly vxlanPort?: number;
   /** 0 on a node that is not in the Raft group. */
@@ -58,6 +48,11 @@ export interface MemberState {
   readonly takingOver?: TakingOver | undefined;
   /** Set once a manager has said that this node was removed, and until one accepts it again. */
   readonly isRemoved?: true | undefined;
+  /**
+   * Set once another machine was found to run as this node: its IP address, or "" if that is unknown. This machine then
+   * stays out of the swarm until a user clears the field.
+   */
+  readonly copyOf?: string | undefined;
   /** The features that a Skep version must support to start this node. */
   readonly features?: readonly string[];
 }
@@ -127,7 +122,7 @@ function isMemberState(body: object): body is MemberState {
     texts.every((text) => typeof text === "string" && text !== "") &&
     Number.isSafeInteger(state.raftId) &&
     Array.isArray(state.knownManagers ?? []) &&
-    Array.isArray(state.epochs ?? []) &&
+    typeof (state.copyOf ?? "") === "string" &&
     Array.isArray(state.managers) &&
     state.managers.every((address) => typeof address === "string")
   );

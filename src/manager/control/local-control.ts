@@ -1,6 +1,7 @@
 import { must } from "../../base/assert.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { serviceDefinition } from "../../rpc/load-proto.ts";
+import { acceptStateMethods } from "./accept-state.ts";
 import { clusterMethods } from "./clusters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { networkMethods } from "./networks.ts";
@@ -23,6 +24,7 @@ export function coreMethods(deps: ControlDeps) {
     ...secretMethods(deps),
     ...configMethods(deps),
     ...clusterMethods(deps),
+    ...acceptStateMethods(deps),
   };
 }
 

@@ -118,6 +118,11 @@ export class AssignmentFeed {
     this.#acks.acknowledge(nodeId, Math.min(sequence, subscriber.assignments.sequence));
   }
 
+  /** The sequence number of the last message that was made for the node. */
+  sequenceOf(nodeId: string): number {
+    return this.#subscribers.get(nodeId)?.assignments.sequence ?? 0;
+  }
+
   #nextMessage(assignments: NodeAssignments, isFirst: boolean): AssignmentsMessage | undefined {
     const appliesTo = assignments.sequence;
     const source = {

@@ -81,7 +81,7 @@ export class CloneDetector {
     );
     const originalAddress = store.view().get("node", nodeId)?.status?.addr || holder.address;
     // The refusal is final: a clone that kept retrying would take over at the next restart of the original.
-    const details = { refused: "node", final: "yes" };
+    const details = { refused: "node", final: "yes", original: originalAddress };
     throw new ClusterError("PERMISSION_DENIED", copiedNodeText(nodeId, originalAddress), {
       details,
     });

@@ -2,6 +2,7 @@ import { defined } from "../../base/defined.ts";
 import { splitHostPort } from "../../base/ip.ts";
 import type { DispatcherHandlers } from "../../gen/skep/Dispatcher.ts";
 import type { SessionMessageInput } from "../../gen/skep/SessionMessage.ts";
+import { isOlderStateError } from "../../model/node-history.ts";
 import { durationMs, toDuration } from "../../model/time.ts";
 import type { ServiceHandlers } from "../../rpc/api.ts";
 import { checkReportSize } from "../../rpc/node-commands.ts";
@@ -19,7 +20,6 @@ export interface DispatcherServerDeps {
   /** Returns the dispatcher that runs in this process; undefined unless this manager is the leader. */
   readonly active: () => Dispatcher | undefined;
   readonly leaderAddress: () => string | undefined;
-  readonly epoch?: (() => string | undefined) | undefined;
   /** The IP address in a node's status. Used for relayed sessions, whose source address is the relay's. */
   readonly recordedAddress?: (nodeId: string) => string | undefined;
 }
@@ -33,6 +33,7 @@ export const dispatcherRoles = {
   UpdateNodeDescription: "worker",
   Assignments: "worker",
   AckAssignments: "worker",
+  Checkpoint: "worker",
   AttachNetwork: "worker",
   Report: "worker",
   WatchLeader: "worker",
@@ -54,16 +55,12 @@ export function dispatcherHandlers(
     return dispatcher;
   };
   return {
-    async session({ description, sessionId, isRelayed }, context, stream) {
+    async session({ description, sessionId, isRelayed, checkpoint }, context, stream) {
       const address = isRelayed
         ? deps.recordedAddress?.(nodeIdOf(context)) || (description?.dataPathAddress ?? "")
         : splitHostPort(context.remoteAddress, 0).host;
       const write = (message: SessionMessageInput) =>
-        stream.write({
-          ...message,
-          takesStatusStream: true,
-          ...defined({ leaderEpoch: deps.epoch?.() }),
-        });
+        stream.write({ ...message, takesStatusStream: true });
       checkDescription(nodeIdOf(context), description);
       // Nodes learn of a new leader before it is ready. Wait instead of rejecting them, because a rejected node backs
       // off and may then retry the dead leader.
@@ -72,7 +69,14 @@ export function dispatcherHandlers(
       if (context.signal.aborted) return;
       // A relayed session has no direct connection to the host that could be monitored.
       active().watchHost(nodeIdOf(context), isRelayed ? "" : context.remoteAddress);
-      await active().session(nodeIdOf(context), { description, address }, write, context.signal);
+      const request = { description, address, checkpoint };
+      try {
+        await active().session(nodeIdOf(context), request, write, context.signal);
+      } catch (error) {
+        // A deposed leader lacks the newest entries too, and must redirect the node instead.
+        if (isOlderStateError(error)) await deps.readBarrier?.();
+        throw error;
+      }
     },
     async heartbeat({ sessionId, leaving, leftSwarm, rollCall, clockMs }, context) {
       if (leaving) {
@@ -111,6 +115,9 @@ export function dispatcherHandlers(
     async ackAssignments({ sessionId, resultsIn }, context) {
       active().acknowledge(nodeIdOf(context), sessionId, resultsIn);
       return {};
+    },
+    async checkpoint({ sessionId }, context) {
+      return await active().checkpoint(nodeIdOf(context), sessionId);
     },
     async watchLeader(_request, context, stream) {
       const notify = (address: string) => void stream.write({ address }).catch(() => {});

@@ -8,6 +8,7 @@ import { outdatedVersionOf } from "../../base/version-skew.ts";
 import type { AssignmentsMessageInput } from "../../gen/skep/AssignmentsMessage.ts";
 import type { AssignmentsRequest } from "../../gen/skep/AssignmentsRequest.ts";
 import type { AttachNetworkResponse } from "../../gen/skep/AttachNetworkResponse.ts";
+import type { CheckpointResponse } from "../../gen/skep/CheckpointResponse.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { NodeReport } from "../../gen/skep/NodeReport.ts";
@@ -15,6 +16,7 @@ import type { Peer } from "../../gen/skep/Peer.ts";
 import type { SessionMessageInput } from "../../gen/skep/SessionMessage.ts";
 import type { StreamedHeartbeat } from "../../gen/skep/StreamedHeartbeat.ts";
 import type { TaskStatusUpdate } from "../../gen/skep/TaskStatusUpdate.ts";
+import { isAhead } from "../../model/node-history.ts";
 import type { HostWatches } from "../../rpc/host-watch.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
@@ -26,6 +28,7 @@ import { AssignmentFeed } from "./assignment-feed.ts";
 import type { AssignmentPart } from "./assignment-index.ts";
 import { CloneDetector } from "./clone-detector.ts";
 import { nextBeatMs } from "./heartbeats.ts";
+import { advanceCheckpoint, checkHistory, withCheckedHistory } from "./history-check.ts";
 import { MissingHosts, type NodeContact } from "./hosts/missing-hosts.ts";
 import { NetworkAttacher } from "./network-attacher.ts";
 import { NodeLiveness } from "./node-liveness.ts";
@@ -58,6 +61,12 @@ export interface DispatcherDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
+}
+
+interface Registration {
+  readonly description: NodeDescription | null;
+  readonly address: string;
+  readonly checkpoint?: number | undefined;
 }
 
 /**
@@ -156,11 +165,11 @@ export class Dispatcher {
   /** Serves a session stream until the node disconnects, opens a newer session, or the leadership ends. */
   async session(
     nodeId: string,
-    request: { readonly description: NodeDescription | null; readonly address: string },
+    request: Registration,
     write: (message: SessionMessageInput) => Promise<void>,
     signal: AbortSignal,
   ): Promise<void> {
-    const session = await this.#open(nodeId, request.description, request.address);
+    const session = await this.#open(nodeId, request);
     const closed = AbortSignal.any([signal, session.ended.signal]);
     this.cloneDetector.trackSession(
       nodeId,
@@ -247,6 +256,13 @@ export class Dispatcher {
     this.#feed.acknowledge(nodeId, resultsIn);
   }
 
+  async checkpoint(nodeId: string, sessionId: string): Promise<CheckpointResponse> {
+    this.#recordActivity(nodeId, sessionId);
+    const covers = this.#feed.sequenceOf(nodeId);
+    const checkpoint = await this.#deps.store.update((tx) => advanceCheckpoint(tx, nodeId));
+    return { checkpoint, covers };
+  }
+
   /** Attaches a standalone container of the node to an overlay network. */
   async attachNetwork(
     nodeId: string,
@@ -257,13 +273,11 @@ export class Dispatcher {
     return await this.#attacher.attach(nodeId, request);
   }
 
-  async #open(
-    nodeId: string,
-    description: NodeDescription | null,
-    address: string,
-  ): Promise<Session> {
-    if (this.#stopped) throw noLongerLeader();
+  async #open(nodeId: string, request: Registration): Promise<Session> {
+    const { description, address, checkpoint = 0 } = request;
     const { store, random, clock } = this.#deps;
+    if (checkpoint > 0) await checkHistory(store, nodeId, checkpoint);
+    if (this.#stopped) throw noLongerLeader();
     // Only known nodes are rate-limited, which bounds the limiter's memory.
     if (store.view().get("node", nodeId) !== undefined && !this.#sessionLimit.allow(nodeId)) {
       throw new ClusterError(
@@ -281,7 +295,7 @@ export class Dispatcher {
       const node = tx.get("node", nodeId);
       if (node === undefined) return false;
       const described = this.#withDescription(
-        withRestartTime(node, description, clock.now()),
+        withRestartTime(withCheckedHistory(node, checkpoint, tx.index), description, clock.now()),
         description,
       );
       const ready = afterRegistration(described, address, clock.now());
@@ -346,8 +360,8 @@ export class Dispatcher {
         this.#liveness.forget(id);
         this.#sessionLimit.forget(id);
         this.sessions.end(id, nodeRemovedError(id));
-      } else if (event.kind === "create") {
-        // The node has just received its certificate.
+      } else if (event.kind === "create" || (isAhead(event.previous) && !this.sessions.has(id))) {
+        // The node has just received its certificate, or may have been released from a hold.
         this.#liveness.expect(id);
       } else {
         this.sessions.wake(id);

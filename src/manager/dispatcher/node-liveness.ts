@@ -1,6 +1,7 @@
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import { clusterSettingsOf } from "../../model/defaults.ts";
+import { isAhead } from "../../model/node-history.ts";
 import type { Store } from "../../store/store.ts";
 import { changeNode } from "../common/change-node.ts";
 import { graceFactor, Heartbeats, unknownGraceFactor } from "./heartbeats.ts";
@@ -86,6 +87,8 @@ export class NodeLiveness {
       const isDown = await this.#deps.store.update(
         (tx) =>
           !isBack() &&
+          // An older state must not replace or restore the tasks of a node that has newer ones.
+          !isAhead(tx.get("node", nodeId)) &&
           changeNode(tx, nodeId, (node) =>
             afterMissedHeartbeats(node, this.#deps.missing?.isHostResponding(nodeId) === true),
           ),

@@ -104,13 +104,24 @@ export function watchStore(
 
 function* describeEvents(events: Iterable<StoreEvent>, nowMs: number): Generator<WatchMessage> {
   for (const event of events) {
-    const isBookkeeping = onlyRecordsFailures(event) || onlyRecordsOutcome(event);
+    const isBookkeeping =
+      onlyRecordsFailures(event) || onlyRecordsOutcome(event) || onlyRecordsCheckpoint(event);
     const message = isBookkeeping ? undefined : describeEvent(event, nowMs);
     if (message !== undefined) yield message;
     if (event.table === "service" && event.kind !== "remove" && event.object.failures) {
       yield* failureEvents(event.object, event.previous);
     }
   }
+}
+
+function onlyRecordsCheckpoint(event: StoreEvent): boolean {
+  if (event.table !== "node" || !event.previous) return false;
+  const { object, previous } = event;
+  const unrecorded = { meta: null, history: null };
+  return (
+    object.history?.checkpoint !== previous.history?.checkpoint &&
+    isDeepStrictEqual({ ...object, ...unrecorded }, { ...previous, ...unrecorded })
+  );
 }
 
 /** Whether the change only records the outcome of a rollout or a run, which Docker's clients cannot see. */

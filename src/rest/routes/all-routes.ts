@@ -32,6 +32,7 @@ import { swarmAcmeRoutes } from "./swarm-acme.ts";
 import { swarmAddressRoutes } from "./swarm-addresses.ts";
 import { swarmBackupRoutes } from "./swarm-backup.ts";
 import { swarmCheckRoutes } from "./swarm-check.ts";
+import { swarmHistoryRoutes } from "./swarm-history.ts";
 import { swarmReconnectRoutes } from "./swarm-reconnect.ts";
 import { swarmRepositoryRoutes } from "./swarm-repository.ts";
 import { systemRoutes } from "./system.ts";
@@ -55,6 +56,7 @@ export const allRoutes: readonly Route[] = [
   ...swarmRoutes,
   ...adoptionRoutes,
   ...swarmReconnectRoutes,
+  ...swarmHistoryRoutes,
   ...swarmBackupRoutes,
   ...swarmCheckRoutes,
   ...swarmAcmeRoutes,

@@ -7,20 +7,12 @@ export interface ManagerAddress {
   readonly address: string;
 }
 
-/** One run of a manager, and the last index that its Raft log reached in it. */
-export interface EpochEnd {
-  readonly id: string;
-  readonly lastIndex: number;
-}
-
 /** What two nodes tell each other during discovery. Its addresses are hints, which the receiver must verify. */
 export interface Announcement {
   /** Random for each start of the node. It tells two addresses of one machine from two machines with one certificate. */
   readonly instanceId: string;
   /** Where the sender believes the managers to be. A manager lists itself at its advertised address. */
   readonly managers: readonly ManagerAddress[];
-  /** Empty on a worker. */
-  readonly epochs: readonly EpochEnd[];
 }
 
 /** A node of this cluster that has presented its certificate at `address`. */
@@ -35,24 +27,22 @@ const entriesMax = 32;
 const idLengthMax = 64;
 
 /** Encodes an announcement as one line of JSON. */
-export function encodeAnnouncement({ instanceId, managers, epochs }: Announcement): string {
-  return `${JSON.stringify({ instanceId, managers: managers.slice(0, entriesMax), epochs })}\n`;
+export function encodeAnnouncement({ instanceId, managers }: Announcement): string {
+  // The previous release rejects a line without `epochs`.
+  return `${JSON.stringify({ instanceId, managers: managers.slice(0, entriesMax), epochs: [] })}\n`;
 }
 
 /** Returns undefined for a malformed line. Skips malformed entries, and addresses that are not "ip:port". */
 export function decodeAnnouncement(line: string): Announcement | undefined {
   try {
-    const { instanceId, managers, epochs } = JSON.parse(line);
-    if (!isId(instanceId) || !Array.isArray(managers) || !Array.isArray(epochs)) return undefined;
+    const { instanceId, managers } = JSON.parse(line);
+    if (!isId(instanceId) || !Array.isArray(managers)) return undefined;
     return {
       instanceId,
       managers: entriesOf(managers).flatMap(({ nodeId, address }) =>
         isId(nodeId) && typeof address === "string" && isIpAndPort(address)
           ? { nodeId, address }
           : [],
-      ),
-      epochs: entriesOf(epochs).flatMap(({ id, lastIndex }) =>
-        isId(id) && typeof lastIndex === "number" ? { id, lastIndex } : [],
       ),
     };
   } catch {

@@ -1,4 +1,4 @@
-import type { Contact, EpochEnd, ManagerAddress } from "./announcement.ts";
+import type { Contact } from "./announcement.ts";
 
 /**
  * The address at which to reach a manager from now on, given the nodes that answered in a round of discovery. While the
@@ -20,43 +20,20 @@ export function chooseAddress(
 }
 
 /**
- * The contacts that may be outdated copies of a cluster's only manager, such as snapshots of its virtual machine.
- * `managers` have the addresses in use, and `seen` is the newest Raft entry whose result this node has got. The real
- * manager commits alone, so it has that entry. The index alone proves nothing, because a copy writes entries of its own.
+ * Leaves out the instances of a manager that answer at the `outdated` addresses, if another instance of it answers too.
+ * A node that has followed an outdated clone thus returns to the original.
  */
-export function possibleCopies(
-  managers: readonly ManagerAddress[],
-  seen: EpochEnd,
+export function withoutOutdated(
   contacts: readonly Contact[],
+  outdated: readonly string[],
 ): Contact[] {
-  const [only] = managers;
-  if (only === undefined || managers.some(({ nodeId }) => nodeId !== only.nodeId)) return [];
-  const own = contacts.filter(({ nodeId }) => nodeId === only.nodeId);
-  // While the manager answers at its address, `chooseAddress` ignores other instances.
-  if (own.some(({ address }) => address === only.address)) return [];
-  const hasEntry = ({ id, lastIndex }: EpochEnd) => id === seen.id && lastIndex >= seen.lastIndex;
-  return own.filter(({ announcement }) => !announcement?.epochs.some(hasEntry));
-}
-
-/**
- * The address of another machine that has this node's certificate, and at which some node expects this one. Undefined if
- * there is none.
- */
-export function findOriginal(
-  self: { readonly nodeId: string; readonly instanceId: string },
-  contacts: readonly Contact[],
-): string | undefined {
-  const expectedAt = contacts
-    .filter(({ nodeId }) => nodeId !== self.nodeId)
-    .flatMap(({ announcement }) => announcement?.managers ?? [])
-    .flatMap(({ nodeId, address }) => (nodeId === self.nodeId ? address : []));
-  return contacts.find(
-    ({ nodeId, address, announcement }) =>
-      nodeId === self.nodeId &&
-      announcement !== undefined &&
-      announcement.instanceId !== self.instanceId &&
-      expectedAt.includes(address),
-  )?.address;
+  const instanceOf = ({ announcement, address }: Contact) => announcement?.instanceId ?? address;
+  const instances = contacts.filter(({ address }) => outdated.includes(address)).map(instanceOf);
+  const others = contacts.filter((contact) => !instances.includes(instanceOf(contact)));
+  return contacts.filter(
+    (contact) =>
+      others.includes(contact) || !others.some(({ nodeId }) => nodeId === contact.nodeId),
+  );
 }
 
 function isAtAdvertisedAddress({ nodeId, address, announcement }: Contact): boolean {

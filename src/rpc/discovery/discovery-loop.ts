@@ -8,8 +8,8 @@ import type { Logger } from "../../base/log.ts";
 import { type Random, randomSample } from "../../base/random.ts";
 import { defaultSwarmPort, workerImagePort } from "../../model/defaults.ts";
 import type { AddressBook } from "./address-book.ts";
-import type { Announcement, Contact, EpochEnd, ManagerAddress } from "./announcement.ts";
-import { findOriginal, possibleCopies } from "./choose-address.ts";
+import type { Announcement, Contact, ManagerAddress } from "./announcement.ts";
+import { withoutOutdated } from "./choose-address.ts";
 import type { AnnouncementHandler } from "./exchange-announcements.ts";
 import { Hints } from "./hints.ts";
 
@@ -33,12 +33,8 @@ export interface DiscoveryState {
   readonly hosts: readonly { readonly ip: string; readonly isMissing: boolean }[];
   /** Whether this node lacks a leader, or knows of a node that is missing. */
   readonly isIncomplete: boolean;
-  /** Whether this is a manager that no other node is connected to. */
-  readonly isIsolatedManager: boolean;
-  /** This node's runs as a manager. */
-  readonly epochs: readonly EpochEnd[];
-  /** The epoch of this node's last session, and the newest Raft entry whose result the node is known to have got. */
-  readonly seen: EpochEnd;
+  /** The "host:port" of leaders whose state is older than one that this node has seen. */
+  readonly outdated: readonly string[];
 }
 
 export interface DiscoveryDeps {
@@ -51,8 +47,6 @@ export interface DiscoveryDeps {
     own: Announcement,
     signal: AbortSignal,
   ) => Promise<Contact | undefined>;
-  /** Called if this machine is a clone, and the cluster uses the original at this "host:port". */
-  readonly onCloned: (originalAddress: string) => void;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -74,7 +68,7 @@ export class DiscoveryLoop {
   #isWoken = false;
   #isSearching = false;
   #hasMoved = false;
-  #unfollowed: string | undefined;
+  #twin: string | undefined;
 
   constructor(deps: DiscoveryDeps) {
     this.#deps = deps;
@@ -82,9 +76,9 @@ export class DiscoveryLoop {
     this.#backoff = new Backoff({ ...roundBackoff, random: deps.random });
   }
 
-  /** The address at which the last round has found a manager that may be an outdated copy. */
-  get unfollowed(): string | undefined {
-    return this.#unfollowed;
+  /** The address at which the last round has found another machine that runs as this node. */
+  get twin(): string | undefined {
+    return this.#twin;
   }
 
   start(): void {
@@ -113,7 +107,7 @@ export class DiscoveryLoop {
 
   /** Replies to another node's announcement, and verifies any new address in it. */
   readonly handle: AnnouncementHandler = ({ nodeId, sourceIp }, announcement) => {
-    const own = this.#announcement(this.#deps.state() ?? { managers: [], epochs: [] });
+    const own = this.#announcement(this.#deps.state() ?? { managers: [] });
     // A manager behind NAT may not know that its address has changed. The source of its connection shows that.
     const atSource = announcement.managers
       .filter((manager) => manager.nodeId === nodeId && sourceIp !== "")
@@ -132,24 +126,19 @@ export class DiscoveryLoop {
     const contacts = await this.#contactAll([...addresses, ...this.#targets(before, own)], own);
     const state = this.#deps.state();
     if (state === undefined || this.#stop.signal.aborted) return contacts;
-    const inUse = this.#announcement(state).managers;
-    const copies = possibleCopies(inUse, state.seen, contacts).filter(
-      (contact) => contact.nodeId !== nodeId && !addresses.includes(contact.address),
-    );
-    const unfollowed = copies[0]?.address;
-    if (unfollowed !== undefined && unfollowed !== this.#unfollowed)
-      log.warn(
-        { address: unfollowed },
-        "the manager here may be an outdated copy, and is not followed",
-      );
-    this.#unfollowed = unfollowed;
-    const usable = contacts.filter((contact) => !copies.includes(contact));
+    const outdated = state.outdated.filter((address) => !addresses.includes(address));
+    const usable = withoutOutdated(contacts, outdated);
     const moved = book.update(state.managers, usable);
     for (const manager of moved) log.info(manager, "found a manager at another address");
     // Another round passes the new addresses on.
     if (moved.length > 0) this.wake();
-    const original = findOriginal({ nodeId, instanceId: this.#instanceId }, contacts);
-    if (original !== undefined && state.isIsolatedManager) this.#deps.onCloned(original);
+    const twin = contacts.find(
+      ({ nodeId: id, announcement }) =>
+        id === nodeId && announcement && announcement.instanceId !== this.#instanceId,
+    )?.address;
+    if (twin !== undefined && twin !== this.#twin)
+      log.error({ address: twin }, "another machine runs as this node");
+    this.#twin = twin;
     return contacts;
   }
 
@@ -169,6 +158,7 @@ export class DiscoveryLoop {
     this.#wasIncomplete = isIncomplete;
     this.#isWoken = false;
     if (!isIncomplete) this.#backoff.reset();
+    if (!isIncomplete) this.#twin = undefined;
     if (!isDue) return this.#schedule(pollDelayMs(clock, checkMs));
     this.#isSearching = true;
     await this.search([]);
@@ -176,11 +166,11 @@ export class DiscoveryLoop {
     this.#schedule(this.#isWoken ? pauseMs : this.#backoff.nextMs() * slowdownOf(clock));
   }
 
-  #announcement(state: Pick<DiscoveryState, "managers" | "epochs">): Announcement {
+  #announcement(state: Pick<DiscoveryState, "managers">): Announcement {
     const managers = state.managers
       .filter(({ nodeId }) => nodeId !== "")
       .map((record) => ({ nodeId: record.nodeId, address: this.#deps.book.resolve(record) }));
-    return { instanceId: this.#instanceId, managers, epochs: state.epochs };
+    return { instanceId: this.#instanceId, managers };
   }
 
   #targets({ managers, hosts, isIncomplete }: DiscoveryState, own: Announcement): string[] {

@@ -34,6 +34,9 @@ const statusCodec = messageCodec<TaskStatusInput, TaskStatus>("TaskStatus");
 /** A stored record that is no service, and whose value is not valid Protobuf. */
 const placeholderKey = "service/barrier";
 
+/** Its value is a decimal number. */
+const checkpointKey = "checkpoint";
+
 /**
  * Stores the node's assignments and the states of its tasks, so that a restarted daemon can continue without a manager.
  */
@@ -101,6 +104,20 @@ export class AssignmentStore {
       return [{ type: "put", key, value: encodeItem(kind, id, set) }];
     });
     return this.#write(operations);
+  }
+
+  /** See `HistoryGuard`. Throws like `load`. */
+  async loadCheckpoint(): Promise<number> {
+    try {
+      return Number((await this.#db.get(checkpointKey))?.toString() ?? 0);
+    } catch (error) {
+      await this.#db.close();
+      throw damagedStore(this.#db.location, error);
+    }
+  }
+
+  saveCheckpoint(checkpoint: number): Promise<void> {
+    return this.#write([{ type: "put", key: checkpointKey, value: Buffer.from(`${checkpoint}`) }]);
   }
 
   saveStatus(taskId: string, status: TaskStatus): Promise<void> {

@@ -108,6 +108,8 @@ export class DispatcherClient {
           // This machine is a clone of a running node, so retrying is pointless.
           if (refusal?.kind === "copy") return;
           this.#warnOfRefusal(error);
+          if (this.#deps.history?.onFailed(address, error))
+            log.error({ address, err: errorMessage(error) }, "the leader has an older state");
           if (isClusterError(error, "DEADLINE_EXCEEDED")) this.#timedOutAddress = address;
           if (isClusterError(error, "RESOURCE_EXHAUSTED")) backoff = this.#busyBackoff;
           this.#leaderHint = redirectTargetOf(error, address);

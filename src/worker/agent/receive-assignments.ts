@@ -3,18 +3,20 @@ import { ClusterError, errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { AssignmentsMessage } from "../../gen/skep/AssignmentsMessage.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
+import type { HistoryGuard } from "./history-guard.ts";
 import { busyTimeoutMs, type HeartbeatSession } from "./send-heartbeats.ts";
 
 export interface ReceiveAssignmentsDeps {
   readonly channels: Pick<ChannelPool, "unary" | "serverStream">;
   readonly listener: { assignments(message: AssignmentsMessage): Promise<void> };
+  readonly history?: Pick<HistoryGuard, "admit"> | undefined;
   readonly log: Logger;
 }
 
 /** Passes the assignments of a session to the listener, and acknowledges them. Rejects when their stream ends. */
 export async function receiveAssignments(
   { address, sessionId, signal }: HeartbeatSession,
-  { channels, listener, log }: ReceiveAssignmentsDeps,
+  { channels, listener, history, log }: ReceiveAssignmentsDeps,
 ): Promise<void> {
   const stream = channels.serverStream(
     address,
@@ -23,6 +25,9 @@ export async function receiveAssignments(
     { sessionId, takesParts: true },
     { signal },
   );
+  const options = { timeoutMs: busyTimeoutMs, signal };
+  const requestCheckpoint = () =>
+    channels.unary(address, "Dispatcher", "Checkpoint", { sessionId }, options);
   let lastVersion: string | undefined;
   let parts: AssignmentsMessage[] = [];
   for await (const part of stream) {
@@ -34,6 +39,7 @@ export async function receiveAssignments(
     if (part.more) continue;
     const message = joinParts(parts);
     parts = [];
+    if (history) await history.admit(message, requestCheckpoint);
     const acknowledge = async (): Promise<void> => {
       await listener.assignments(message);
       if (message.needsNoAck) return;
@@ -42,7 +48,7 @@ export async function receiveAssignments(
         "Dispatcher",
         "AckAssignments",
         { sessionId, resultsIn: message.resultsIn },
-        { timeoutMs: busyTimeoutMs, signal },
+        options,
       );
     };
     // Not awaited, so that the next message can be received while the networks are being updated.

@@ -8,14 +8,16 @@ export interface Refusal {
    * its node identity. Other refusals imply nothing about the node's tasks.
    */
   readonly kind: "removed" | "copy" | "other";
+  /** For a copy: the IP address of the other machine, if the manager has named it. */
+  readonly original?: string;
 }
 
 /** Extracts the refusal from a session error, if any. A manager that merely does not know the node sends no refusal. */
 export function refusalIn(error: unknown): Refusal | undefined {
   if (!isClusterError(error, "PERMISSION_DENIED")) return undefined;
-  const { refused, final, removed } = error.details;
+  const { refused, final, removed, original } = error.details;
   if (refused !== "node") return undefined;
   const reason = error.message;
-  if (final === "yes") return { reason, kind: "copy" };
+  if (final === "yes") return { reason, kind: "copy", ...(original && { original }) };
   return { reason, kind: removed === "yes" ? "removed" : "other" };
 }

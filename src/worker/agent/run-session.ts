@@ -8,6 +8,7 @@ import type { AttachNetworkResponse } from "../../gen/skep/AttachNetworkResponse
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { DescriptionSender } from "./description-sender.ts";
+import type { HistoryGuard } from "./history-guard.ts";
 import { receiveAssignments } from "./receive-assignments.ts";
 import type { Refusal } from "./refusal.ts";
 import type { SendStatuses } from "./reporter.ts";
@@ -62,6 +63,7 @@ export interface SessionDeps extends Pick<HeartbeatDeps, "meter" | "clock"> {
     Partial<Pick<ChannelPool, "detours">>;
   /** Throws if this node must not open a session with that manager. */
   readonly checkLeader?: (address: string, signal: AbortSignal) => Promise<void>;
+  readonly history?: HistoryGuard | undefined;
   readonly listener: SessionListener;
   readonly log: Logger;
 }
@@ -87,7 +89,7 @@ export interface SessionAttempt {
  * ended.
  */
 export async function runSession(attempt: SessionAttempt, deps: SessionDeps): Promise<never> {
-  const { channels, listener, clock } = deps;
+  const { channels, listener, history, clock } = deps;
   const { address, isSlow, session, stopping, descriptions } = attempt;
   const end = (reason: unknown): void => session.abort(reason);
   const onStop = (): void => end(stopping.reason);
@@ -114,7 +116,12 @@ export async function runSession(attempt: SessionAttempt, deps: SessionDeps): Pr
       address,
       "Dispatcher",
       "Session",
-      { description, sessionId: attempt.sessionId, ...(isRelayed && { isRelayed }) },
+      {
+        description,
+        sessionId: attempt.sessionId,
+        ...(isRelayed && { isRelayed }),
+        ...(history && { checkpoint: history.checkpoint }),
+      },
       { signal, onAccepted },
     );
     for await (const message of messages) {
@@ -125,6 +132,7 @@ export async function runSession(attempt: SessionAttempt, deps: SessionDeps): Pr
       openTimer.cancel();
       const { sessionId } = message;
       attempt.onOpen(sessionId);
+      history?.onOpened(message);
       const opened = { address, sessionId, signal };
       const options = { timeoutMs: attachTimeoutMs, signal: stopping };
       listener.connected(address, statusSender(opened, deps), (request) =>

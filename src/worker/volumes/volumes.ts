@@ -218,6 +218,19 @@ export class Volumes {
     for (const name of this.users.volumesOf(containerId)) await this.#abandon(containerId, name);
   }
 
+  /** Makes the anonymous volumes of a container outlive it. They then stay until a user removes them. */
+  async disown(containerId: string): Promise<void> {
+    for (const name of this.users.volumesOf(containerId)) {
+      if ((await this.#records.find(name))?.madeFor !== containerId) continue;
+      await this.copies.change(name, async () => {
+        const found = await this.#records.find(name);
+        if (found?.madeFor !== containerId) return;
+        const { madeFor: _madeFor, ...volume } = found;
+        await this.#records.write(volume);
+      });
+    }
+  }
+
   /**
    * Must be called when a container has exited or was removed. Unmounts its unused volumes, and deletes those that are
    * marked for removal.

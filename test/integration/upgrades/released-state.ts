@@ -13,7 +13,6 @@ import { buildTestImage } from "../../support/images/test-image.ts";
 import {
   checkArchive,
   checkRestoreIsPlanned,
-  epochsOf,
   leasesOf,
 } from "../../support/released/released-archive.ts";
 import {
@@ -116,15 +115,13 @@ export function describeReleasedState(version: string): void {
     }
 
     if (hasArchive) {
-      it("has its revisions, epochs, lease and the backups of its database", async () => {
+      it("has its revisions, lease and the backups of its database", async () => {
         const manager = await unpack(must(network.hosts[0], "a host"), "manager");
         const worker = await unpack(must(network.hosts[1], "a host"), "worker");
-        const epochs = epochsOf(manager);
         const leased = () => leasesOf(worker).map(({ name }) => name);
         assert.deepEqual(leased(), ["archive_rows"]);
         await Promise.all([manager.start(prefix), worker.start(prefix)]);
         await untilBothReady(manager);
-        assert.deepEqual(epochsOf(manager).slice(0, -1), epochs);
         await checkArchive(manager);
         await until("a lease of the restored copy", 60_000, () =>
           leased().includes("archive_rows"),

@@ -233,7 +233,6 @@ export class SimDaemon implements SessionListener {
       {
         active: () => manager.leadership?.dispatcher,
         leaderAddress: () => this.member.leaderAddress(),
-        epoch: () => this.member.epoch(),
         recordedAddress: (nodeId) => manager.store?.view().get("node", nodeId)?.status?.addr,
         readBarrier: async () => void (await manager.raft?.readIndex()),
       },

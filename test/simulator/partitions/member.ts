@@ -61,7 +61,6 @@ export class SimMember {
   readonly #host: MemberHost;
   readonly #daemon: MemberDaemon;
   readonly #world: MemberSurroundings;
-  #hasEpoch = false;
 
   constructor(host: MemberHost, daemon: MemberDaemon, world: MemberSurroundings) {
     this.#host = host;
@@ -88,7 +87,6 @@ export class SimMember {
       random: world.random,
       contact: (address, own, signal) => this.#contact(address, own, signal),
       isRefused: () => daemon.isRemoved,
-      onRefused: ({ reason }) => world.report(`${name} takes itself for a clone: ${reason}`),
     });
     this.#follower = new AddressFollower({
       ...deps,
@@ -102,14 +100,6 @@ export class SimMember {
   start(): void {
     void this.#follower.start();
     this.discovery.start();
-  }
-
-  /** Begins the epoch at its first use, because Raft starts in the background here. */
-  epoch(): string | undefined {
-    const raft = must(this.#host.manager?.raft, "raft");
-    if (!this.#hasEpoch) void this.discovery.beginEpoch(raft.status().bootIndex);
-    this.#hasEpoch = true;
-    return this.discovery.epoch;
   }
 
   leaderAddress(): string | undefined {

@@ -92,6 +92,7 @@ export class FakeBackend implements Backend {
         this.calls.push(`restore ${text} ${advertiseAddress} ${listenAddress}`);
         return { nodeId: "n1", clusterId: "c1", backupCreatedAt: "2026-01-02T03:04:05.000Z" };
       },
+      claimNode: async () => "node1",
       reconnectSwarm: async ({ remoteAddresses }) => ({
         contacts: [],
         silent: remoteAddresses,

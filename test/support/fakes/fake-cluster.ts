@@ -242,6 +242,7 @@ export class FakeCluster implements ClusterApi {
     stacks: [],
     replacesSiteCa: false,
   });
+  readonly acceptState = async () => ({ hostnames: [] });
   readonly resetClock = this.getClockReset;
   readonly setSilence = this.listProblems;
   readonly setWebhook = this.getWebhook;

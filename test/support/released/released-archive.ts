@@ -84,12 +84,6 @@ export function leasesOf({ host }: TestDaemon): readonly HeldLease[] {
   return existsSync(file) ? JSON.parse(readFileSync(file, "utf8")).leases : [];
 }
 
-/** The ids of the manager's epochs, oldest first. */
-export function epochsOf({ host }: TestDaemon): string[] {
-  const { epochs } = JSON.parse(readFileSync(join(host.stateDir, "d/swarm/member.json"), "utf8"));
-  return epochs.map(({ id }: { id: string }) => id);
-}
-
 function inTask(manager: TestDaemon, script: string): Promise<string> {
   return skep(manager, "service", "exec", "archive_db", "sh", "-c", `cd /rows; ${script}`);
 }

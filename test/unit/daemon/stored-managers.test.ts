@@ -1,4 +1,3 @@
-import { epochEnds } from "../../../src/daemon/cluster/epochs.ts";
 import { type MemberState, storedManagers } from "../../../src/daemon/state/member-file.ts";
 import { table } from "../../support/tables.ts";
 
@@ -16,21 +15,6 @@ table(
     "have none if an older version has changed the addresses": [
       { managers: ["10.0.0.2:2377"], knownManagers: known },
       [{ nodeId: "", address: "10.0.0.2:2377" }],
-    ],
-  },
-);
-
-table(
-  "the epochs of a manager",
-  (bootIndexes: number[]) =>
-    epochEnds(
-      bootIndexes.map((bootIndex) => ({ id: "e", bootIndex })),
-      99,
-    ).map(({ lastIndex }) => lastIndex),
-  {
-    "end where the next one begins, and the last one with the log": [
-      [0, 7, 20],
-      [7, 20, 99],
     ],
   },
 );

@@ -5,16 +5,12 @@ import {
   decodeAnnouncement,
   encodeAnnouncement,
 } from "../../../src/rpc/discovery/announcement.ts";
-import {
-  chooseAddress,
-  findOriginal,
-  possibleCopies,
-} from "../../../src/rpc/discovery/choose-address.ts";
+import { chooseAddress, withoutOutdated } from "../../../src/rpc/discovery/choose-address.ts";
 import { Hints } from "../../../src/rpc/discovery/hints.ts";
 
 /** A contact with `nodeId` at `address`. It lists m1 at `m1At`. */
 function at(address: string, nodeId: string, { m1At = address, instanceId = "i1" } = {}): Contact {
-  const announcement = { instanceId, epochs: [], managers: [{ nodeId: "m1", address: m1At }] };
+  const announcement = { instanceId, managers: [{ nodeId: "m1", address: m1At }] };
   return { address, nodeId, role: nodeId.startsWith("m") ? "manager" : "worker", announcement };
 }
 
@@ -48,50 +44,22 @@ describe("chooseAddress", () => {
     it(name, () => assert.equal(chooseAddress("m1", "old", contacts), want));
 });
 
-describe("findOriginal", () => {
-  const witness = at("w", "w1", { m1At: "there" });
-  const cases: Record<string, [Contact[], string | undefined]> = {
-    "finds another instance at which a node expects this one": [
-      [witness, at("there", "m1")],
-      "there",
+describe("a node whose leader has an older state", () => {
+  const original = at("new", "m1", { instanceId: "i2" });
+  const cases: Record<string, [contacts: Contact[], outdated: string[], want: string]> = {
+    "stays while no other instance answers": [[at("old", "m1"), at("w", "w1")], ["old"], "old"],
+    "moves to another instance": [[at("old", "m1"), original], ["old"], "new"],
+    "ignores a second address of that leader": [
+      [at("old", "m1"), at("eth1", "m1", { m1At: "old" })],
+      ["old"],
+      "old",
     ],
-    "ignores an instance that only names itself": [[at("there", "m1")], undefined],
-    "ignores this instance at another address": [
-      [witness, at("there", "m1", { instanceId: "own" })],
-      undefined,
-    ],
-    "ignores an address at which nobody answers": [[witness], undefined],
+    "stays if both instances are outdated": [[at("old", "m1"), original], ["old", "new"], "old"],
   };
-  const self = { nodeId: "m1", instanceId: "own" };
-  for (const [name, [contacts, want]] of Object.entries(cases))
-    it(name, () => assert.equal(findOriginal(self, contacts), want));
-});
-
-describe("possibleCopies", () => {
-  const reached = (id: string, lastIndex: number): Contact => ({
-    ...silent("new"),
-    announcement: { instanceId: "i1", managers: [], epochs: [{ id, lastIndex }] },
-  });
-  const cases: Record<string, [contacts: Contact[], managers: string[], want: string[]]> = {
-    "exclude a manager that has the entry": [[reached("e1", 10)], ["m1"], []],
-    "include one that was copied before the entry": [[reached("e1", 9)], ["m1"], ["new"]],
-    "include one that has entries of its own instead": [[reached("e2", 99)], ["m1"], ["new"]],
-    "include one without an announcement": [[silent("new")], ["m1"], ["new"]],
-    "exclude one of several managers, which may lag": [[reached("e1", 9)], ["m1", "m2"], []],
-    "exclude workers": [[at("new", "w1")], ["m1"], []],
-    "are none while the manager answers": [[at("old", "m1"), reached("e1", 9)], ["m1"], []],
-  };
-  for (const [name, [contacts, ids, want]] of Object.entries(cases)) {
-    it(name, () => {
-      const managers = ids.map((nodeId) => ({ nodeId, address: "old" }));
-      assert.deepEqual(
-        possibleCopies(managers, { id: "e1", lastIndex: 10 }, contacts).map(
-          ({ address }) => address,
-        ),
-        want,
-      );
-    });
-  }
+  for (const [name, [contacts, outdated, want]] of Object.entries(cases))
+    it(name, () =>
+      assert.equal(chooseAddress("m1", "old", withoutOutdated(contacts, outdated)), want),
+    );
 });
 
 describe("AddressBook", () => {

@@ -12,7 +12,6 @@ import { fixedIdentity } from "../../support/fakes/fixed-identity.ts";
 describe("an exchange of announcements", () => {
   const announcement = (instanceId: string): Announcement => ({
     instanceId,
-    epochs: [],
     managers: [{ nodeId: "m1", address: "10.0.0.1:2377" }],
   });
   let ca: TestCa;

@@ -54,6 +54,7 @@ describe("the size of requests", () => {
       updateNodeDescription: async () => ({}),
       assignments: async () => {},
       ackAssignments: async () => ({}),
+      checkpoint: async () => ({}),
       attachNetwork: async () => ({}),
       watchLeader: async () => {},
       report: async () => ({}),

@@ -114,7 +114,7 @@ function diskCauses({ view, problemsById }: CauseContext, nodeId: string): Candi
 function nodeFault({ view, problemsById }: CauseContext, nodeId = ""): Problem | undefined {
   const node = view.get("node", nodeId);
   if (node === undefined) return undefined;
-  return ["node-down", "node-disk", "node-pressure"]
+  return ["node-down", "node-ahead", "node-disk", "node-pressure"]
     .map((topic) => problemsById.get(problemId(nodeSubject(node), topic)))
     .find((problem) => problem?.severity === "critical");
 }

@@ -12,7 +12,7 @@ export interface Sources {
 }
 
 export function sourcesOf({ kind, object, objectId, sources }: Problem): Sources {
-  const isOwnReport = object === "node" && kind !== "node-down";
+  const isOwnReport = object === "node" && kind !== "node-down" && kind !== "node-ahead";
   return {
     nodeIds: [...(isOwnReport ? [objectId] : []), ...(sources?.nodeIds ?? [])],
     ...(object === "volume" && { volumeId: objectId }),

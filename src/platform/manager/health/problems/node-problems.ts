@@ -4,6 +4,7 @@ import type { Node } from "../../../../gen/skep/Node.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import { isLeftBehind } from "../../../../manager/membership/removed-members.ts";
 import { defaultSwarmPort } from "../../../../model/defaults.ts";
+import { isAhead, olderStateText } from "../../../../model/node-history.ts";
 import { diskFaultIn, isDiskShortage, shortagesOf } from "../../../../model/pressure.ts";
 import { isUpOn } from "../../../../model/unreachable.ts";
 import { hostnameOf } from "../../../../model/volumes/copies.ts";
@@ -17,6 +18,7 @@ import { nodeSubject, problemOf, swarmSubject } from "./problem.ts";
 export function nodeProblems(view: StoreView, node: Node): Problem[] {
   const name = hostnameOf(node);
   const subject = nodeSubject(node);
+  if (isAhead(node)) return [problemOf(subject, "node-ahead", olderStateText(`node ${name}`))];
   if (node.status?.state === "DOWN") {
     if (!isReportedDown(view, node)) return [];
     const liveTasks = view.tasksOfNode(node.id).filter((task) => isUpOn(node, task));

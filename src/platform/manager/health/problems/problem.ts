@@ -8,6 +8,7 @@ import { hostnameOf } from "../../../../model/volumes/copies.ts";
 const criticalKinds = [
   "no-leader",
   "node-down",
+  "node-ahead",
   "node-disk",
   "data-path",
   "crash-loop",
