@@ -17,7 +17,7 @@ export function isOlderStateError(error: unknown): error is ClusterError {
 
 /** What a node that is ahead and `skep status` say. `subject` names the node. */
 export function olderStateText(subject: string): string {
-  return `${subject} has seen a newer state than the leader has, so it keeps its tasks and data, and takes no changes. A manager may have gone back to a snapshot: start the one with the newer state if it exists. To replace newer tasks with those of the older state, on a manager run "skep swarm accept-state"`;
+  return `${subject} has seen a newer state than the leader has, so it keeps its tasks and data, and takes no changes. If a manager was reverted or cloned, and its newer state still exists, start that. To replace newer tasks with those of the older state, on a manager run "skep swarm accept-state"`;
 }
 
 /** What a node says that has joined in a history that the leader lacks. */

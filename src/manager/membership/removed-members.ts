@@ -43,7 +43,7 @@ export function refusalOf(view: StoreView, { nodeId }: PeerIdentity): string | u
     return `node ${nodeId} was removed from the cluster; run "skep swarm leave --force" on it, then it can join again`;
   }
   return isLeftBehind(cluster, nodeId)
-    ? `node ${nodeId} is no longer a manager of this cluster: it was left behind when a new cluster was forced, or restored from a backup, on another manager; run "skep swarm leave --force" on it, then it can join again`
+    ? `node ${nodeId} is no longer a manager of this cluster: it was left behind when a new cluster was forced, or restored from a backup, on another manager. Its state may be the newer one. Once you are sure that you do not need it, run "skep swarm leave --force" on it, then it can join again`
     : undefined;
 }
 

@@ -4,7 +4,7 @@ import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { HostReportJson } from "../../../src/api/wire/host-report.ts";
 import { must } from "../../../src/base/assert.ts";
-import { getJson, nodeIdOf, nodesOf, swarmInfo } from "../../support/cluster/test-cluster.ts";
+import { getJson, nodeIdOf, nodesOf, skep, swarmInfo } from "../../support/cluster/test-cluster.ts";
 import { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import {
@@ -45,6 +45,7 @@ describe("a machine with a copy of a node's data root", function () {
       reason.includes(`already running at ${original.host.ip}, and this machine has a copy`),
       reason,
     );
+    assert.doesNotMatch(reason, /swarm leave/);
     assert.equal((await swarmInfo(copy)).LocalNodeState, "error");
     assert.deepEqual(await swarmInfo(original).then(({ Error: text }) => text), "");
   }
@@ -61,11 +62,18 @@ describe("a machine with a copy of a node's data root", function () {
     await network?.destroy();
   });
 
-  it("is refused if it is a manager's, and can leave without harm", async () => {
+  it("is refused if it is a manager's, also when both restart and it is first, and can leave without harm", async () => {
     await manager.stop();
     await manager.start();
     await startCopyOf(manager);
     await assertRefused(manager);
+    assert.match((await copy.skep("swarm", "claim")).stderr, /already running at/);
+    await Promise.all([manager.stop(), copy.stop()]);
+    await copy.start();
+    assert.equal((await swarmInfo(copy)).LocalNodeState, "error");
+    await manager.start();
+    await assertRefused(manager);
+    assert.notEqual((await copy.skep("swarm", "leave")).exitCode, 0);
     await call(copy, "POST", "/swarm/leave?force=1");
     await copy.stop();
     await until("two ready nodes", waitTimeoutMs, async () => {
@@ -74,7 +82,7 @@ describe("a machine with a copy of a node's data root", function () {
     });
   });
 
-  it("gets no worker if it is an outdated manager's, and stops when the original is back", async () => {
+  it("is not obeyed by a worker if it is an outdated manager's, which returns to the original", async () => {
     const root = join(copy.host.stateDir, "d");
     // Like a snapshot of a running machine, the copy shares the original's current epoch.
     manager.signal("SIGSTOP");
@@ -91,12 +99,21 @@ describe("a machine with a copy of a node's data root", function () {
       await call(copy, "POST", "/configs/create", { Name: `later${at}`, Data: "eA==" });
     await Promise.all([copy, worker].map((daemon) => daemon.stop()));
     await Promise.all([copy, worker].map((daemon) => daemon.start()));
-    await until("the worker's advice", waitTimeoutMs, async () => {
-      const { Problems } = await getJson<HostReportJson>(worker, "/system/doctor");
-      return Problems.some(({ Problem }) => Problem.includes("may be an outdated copy"));
-    });
+    await until("the worker's advice", waitTimeoutMs, async () =>
+      (await swarmInfo(worker)).Error.includes("has seen a newer state"),
+    );
     await manager.start();
-    await assertRefused(manager);
+    await until("its return", waitTimeoutMs, async () => (await swarmInfo(worker)).Error === "");
+    await until(
+      "the copy's advice",
+      waitTimeoutMs,
+      async () => {
+        const { Problems } = await getJson<HostReportJson>(copy, "/system/doctor");
+        return Problems.some(({ Problem }) => Problem.includes(`this node, at ${manager.host.ip}`));
+      },
+      1_000,
+    );
+    assert.equal((await swarmInfo(manager)).Error, "");
     assert.equal(await containersOf(worker), 1);
     await call(copy, "POST", "/swarm/leave?force=1");
     await copy.stop();
@@ -117,11 +134,13 @@ describe("a machine with a copy of a node's data root", function () {
     await assertRefused(worker);
   });
 
-  it("goes on as the node when the original has lost its power", async () => {
+  it("goes on as the node only when a user says so, after the original has lost its power", async () => {
     const nodeId = await nodeIdOf(worker);
     await copy.stop();
     await worker.host.die();
     await copy.start();
+    assert.match((await swarmInfo(copy)).Error, /skep swarm claim/);
+    await skep(copy, "swarm", "claim");
     await until("a task on the copy", waitTimeoutMs, async () => (await containersOf(copy)) === 1);
     assert.deepEqual([await nodeIdOf(copy), (await swarmInfo(copy)).Error], [nodeId, ""]);
   });

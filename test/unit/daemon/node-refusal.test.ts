@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { must } from "../../../src/base/assert.ts";
 import { ClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { MemberRecord } from "../../../src/daemon/cluster/member-record.ts";
@@ -15,7 +16,7 @@ function aNode(stored: Partial<MemberState> = {}) {
   let stops = 0;
   const stopServing = async () => void ++stops;
   const node = new NodeRefusal({ record, suspendManager: nothing, stopServing, log });
-  return { node, outcome: () => [stops, record.state.isRemoved === true] };
+  return { node, record, outcome: () => [stops, record.state.isRemoved === true] };
 }
 
 describe("a node whose session is refused", () => {
@@ -45,6 +46,16 @@ describe("a node whose session is refused", () => {
       assert.deepEqual(outcome(), want);
     });
   }
+
+  it("stores that it is a copy, even if the leader does not name the other machine", () => {
+    for (const named of [{ original: "10.0.0.1" }, {}]) {
+      const { node, record } = aNode();
+      node.onRefused(
+        must(refusalIn(denied({ refused: "node", final: "yes", ...named })), "a refusal"),
+      );
+      assert.equal(record.state.copyOf, named.original ?? "");
+    }
+  });
 
   it("stays out of service after a restart, until a restored cluster accepts it", () => {
     const { node, outcome } = aNode({ isRemoved: true });

@@ -103,7 +103,6 @@ describe("Hints", () => {
 describe("an announcement", () => {
   const withAddress = (address: unknown) => ({
     instanceId: "i1",
-    epochs: [{ id: "e1", lastIndex: 3 }],
     managers: [{ nodeId: "m1", address }],
   });
 
@@ -120,7 +119,11 @@ describe("an announcement", () => {
     });
   }
 
-  for (const line of ["", "null", "[]", '{"instanceId":"i1","epochs":[],"managers":7}']) {
+  it("has the list that the previous release demands", () => {
+    assert.deepEqual(JSON.parse(encodeAnnouncement({ instanceId: "i1", managers: [] })).epochs, []);
+  });
+
+  for (const line of ["", "null", "[]", '{"instanceId":"i1","managers":7}']) {
     it(`is malformed as '${line}'`, () => assert.equal(decodeAnnouncement(line), undefined));
   }
 });

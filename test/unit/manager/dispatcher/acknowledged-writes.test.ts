@@ -43,6 +43,7 @@ const calls: Record<string, (dispatcher: Dispatcher, sessionId: string) => Promi
     dispatcher.updateTaskStatus("node1", id, [{ taskId: "task1", status }]),
   "a node's description": (dispatcher, id) =>
     dispatcher.updateDescription("node1", id, description),
+  "a checkpoint": async (dispatcher, id) => void (await dispatcher.checkpoint("node1", id)),
   "a node's departure": (dispatcher, id) => dispatcher.handleNodeLeave("node1", id),
 };
 for (const [name, call] of Object.entries(calls)) {

@@ -37,7 +37,7 @@ describe("a second agent of a node", () => {
     it(`is refused if it is ${name}`, async () => {
       const { answer, outcome } = arrive(caller);
       answer();
-      assert.match(await outcome(), /^node n is already running at 10\.0\.0\.1.*swarm leave/);
+      assert.match(await outcome(), /^node n was already running at 10\.0\.0\.1.*swarm claim/);
     });
   }
 
