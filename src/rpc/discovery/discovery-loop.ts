@@ -181,8 +181,9 @@ export class DiscoveryLoop {
     const ports = nodePorts(managers);
     const remote = ips.filter((ip) => ip !== "" && !isLoopback(ip));
     return [
-      ...own.managers.flatMap(({ nodeId, address }) =>
-        nodeId === this.#deps.nodeId ? [] : address,
+      // The recorded addresses too, since the one in use may have been that of a clone which is gone.
+      ...[...own.managers, ...managers].flatMap(({ nodeId, address }) =>
+        nodeId === this.#deps.nodeId || nodeId === "" ? [] : address,
       ),
       ...this.#hints.received(),
       ...randomSample(this.#deps.random, remote, hostsPerRoundMax).flatMap((ip) =>
