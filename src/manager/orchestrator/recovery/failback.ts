@@ -15,6 +15,7 @@ import { acceptsTasks, isUp } from "../../../scheduler/filters/ready.ts";
 import { groupKeyOf, nodeInfoOf } from "../../../scheduler/node-info.ts";
 import { Pipeline } from "../../../scheduler/pipeline.ts";
 import { dataAllowsOrigin } from "../../../scheduler/place-at-origin.ts";
+import { withReservationsOn } from "../../../scheduler/reservations/held-room.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import type { Action } from "../actions.ts";
 import { haveSameSpec, isTaskDirty } from "../dirty.ts";
@@ -167,7 +168,7 @@ function fitsOnTarget(
   const arriving = returning.filter(
     (other) => other.origin?.nodeId === target.id && slotTasksOnTarget(other).every(hasEnded),
   );
-  const info = nodeInfoOf(target, [...tasksOnTarget, ...arriving]);
+  const info = withReservationsOn(view, nodeInfoOf(target, [...tasksOnTarget, ...arriving]));
   if (!new Pipeline(task).fits(info)) return false;
   const isAvoidedByScheduler = avoidanceOf(info, groupKeyOf(task), nowMs) !== 0;
   return (

@@ -10,6 +10,7 @@ import { countsAsReplica, nodeInfoOf, usageOf } from "../../../scheduler/node-in
 import { nodeWithout } from "../../../scheduler/node-without.ts";
 import { Pipeline } from "../../../scheduler/pipeline.ts";
 import { dataAllowsOrigin } from "../../../scheduler/place-at-origin.ts";
+import { withReservationsOn } from "../../../scheduler/reservations/held-room.ts";
 import type { Assignment } from "../../../scheduler/scheduling-pass.ts";
 import { chooseGeneric } from "../../../scheduler/scheduling-pass.ts";
 import { dataAnchorOf } from "../../../scheduler/volumes/path-anchor.ts";
@@ -81,7 +82,8 @@ export function planPreemption(view: StoreView, task: Task, nowMs: number): Pree
     : dataAllowsOrigin(view, task);
   if (!mayReturnToNode) return undefined;
 
-  const info = nodeInfoOf(node, view.tasksOfNode(node.id));
+  const occupied = nodeInfoOf(node, view.tasksOfNode(node.id));
+  const info = pinnedNodeId ? occupied : withReservationsOn(view, occupied);
   const pinned: PinnedTask = "pin" in anchor ? { ...task, pin: anchor.pin } : task;
   const pipeline = new Pipeline(pinned);
   const nodeAfterEvicting = (victims: readonly Task[]) =>
