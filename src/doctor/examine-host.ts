@@ -37,6 +37,7 @@ export interface ExamineHostDeps {
   readonly swarm: SwarmStateData;
   readonly proxyProblems: readonly HostProblem[] | undefined;
   readonly addressProblems: readonly HostProblem[];
+  readonly clockProblems: readonly HostProblem[];
   readonly wireguardPort: number;
   readonly metadataServices: readonly string[];
   readonly clock: Clock;

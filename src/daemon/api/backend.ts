@@ -123,6 +123,7 @@ function createLocalNode(deps: BackendDeps): Omit<LocalNode, "runDiskCommand"> {
           ...apparmorProblems(host.runtime.apparmor.fault).map(warningText),
           ...host.firewall.problems().map(warningText),
           ...host.pressure.shortages.map(pressureProblem).map(warningText),
+          ...(swarm.member()?.clocks.problems() ?? []).map(warningText),
           ...host.otherPorts.warnings,
           ...host.overlay.warnings(),
           ...host.localNetworks.warnings(),
@@ -137,6 +138,7 @@ function createLocalNode(deps: BackendDeps): Omit<LocalNode, "runDiskCommand"> {
         swarm: swarm.state(),
         proxyProblems: worker()?.platform?.edge.proxy.problems,
         addressProblems: addressProblemsOf(swarm.member()),
+        clockProblems: swarm.member()?.clocks.problems() ?? [],
         wireguardPort: config.wireguardPort,
         metadataServices: servicesWithImplicitAccess(
           swarm.member()?.manager()?.store.view().all("service") ?? [],

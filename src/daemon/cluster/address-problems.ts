@@ -33,7 +33,7 @@ export function addressProblemsOf(member: NodeRunner | undefined): HostProblem[]
       historyConflict: member.worker()?.historyConflict?.text,
       twin: member.twin,
     }),
-    ...(member.isNewManager ? [joinProblem(member.state)] : []),
+    ...(member.isNewManager && !member.clocks.refusal ? [joinProblem(member.state)] : []),
   ];
 }
 

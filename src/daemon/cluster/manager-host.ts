@@ -80,6 +80,8 @@ export interface ManagerHostDeps
   readonly onRefused: (reason: string) => void;
   /** The IP addresses of this node that its host no longer has. */
   readonly lostAddresses: () => readonly string[];
+  /** See `ClockCheck.refusal`. */
+  readonly clockRefusal: () => string | undefined;
   /** Called with the "host:port" of each new leader. */
   readonly onLeader: (address: string) => void;
 }

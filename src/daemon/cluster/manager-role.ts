@@ -29,6 +29,7 @@ export interface HostingNode {
   /** The leader's latest message. */
   readonly session: () => SessionMessage | undefined;
   readonly isRefused: () => boolean;
+  readonly clockRefusal: () => string | undefined;
   readonly isShuttingDown: () => boolean;
   readonly onRefused: (reason: string) => void;
   /** Called when the features that the cluster uses may have changed. */
@@ -123,6 +124,7 @@ export class ManagerRole {
         startJoinProbe: (joiner) => probes.start(this.#node.record.state.dataPathAddress, joiner),
         onRaftId: (raftId) => this.#node.record.change({ raftId }),
         lostAddresses: () => lostAddresses(this.#node.record.state, networkInterfaces()),
+        clockRefusal: this.#node.clockRefusal,
         onLeader: (address) => this.#node.worker()?.followLeader(address),
         onRaftFailed: this.#deps.onRaftFailed,
         onRefused: this.#node.onRefused,

@@ -41,6 +41,13 @@ export class MemberRecord {
     await this.#deps.stateDir.writeMember(this.#state);
   }
 
+  saveRelays(relays: readonly string[]): void {
+    if (String(relays) === String(this.#state.relays ?? [])) return;
+    this.change({ relays }).catch((error: unknown) => {
+      this.#deps.log.warn({ err: errorMessage(error) }, "could not store this node's relays");
+    });
+  }
+
   /**
    * Stores the features that the node now depends on, so that a release without them refuses to start it.
    */

@@ -41,10 +41,13 @@ export function openNodeChannels(
   return new ChannelPool({ identity, log, clock, detours, route });
 }
 
-/** The workers that share a network with this node. They are known even after a restart without a leader. */
+/**
+ * The workers that the leader has named, and those that share a network with this node, in case the few named ones are
+ * all cut off too. Both are known even after a restart without a leader.
+ */
 function otherWorkers(node: Member): string[] {
   const skipped = new Set([node.state, ...node.peers()].map(({ nodeId }) => nodeId));
-  const hosts = new Set<string>();
+  const hosts = new Set(node.state.relays);
   for (const { nodeId, dataPathAddress } of node.worker()?.assigned().endpoint.values() ?? []) {
     if (dataPathAddress !== "" && !skipped.has(nodeId)) hosts.add(dataPathAddress);
   }

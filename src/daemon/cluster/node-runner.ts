@@ -16,6 +16,7 @@ import { CurrentIdentity } from "../keys/current-identity.ts";
 import type { MemberState } from "../state/member-file.ts";
 import { AddressFollower, detectAddresses } from "./address-follower.ts";
 import { NodeCertificateController } from "./certificate-controller.ts";
+import { ClockCheck } from "./clock-check.ts";
 import { followPressure } from "./follow-pressure.ts";
 import { type HostingNode, ManagerRole } from "./manager-role.ts";
 import { MemberRecord } from "./member-record.ts";
@@ -37,6 +38,7 @@ export class NodeRunner {
   readonly #addresses: AddressFollower;
   readonly #discovery: NodeDiscovery;
   readonly outdatedManagers: OutdatedManagers;
+  readonly clocks: ClockCheck;
   #worker: NodeWorker | undefined;
   #session: SessionMessage | undefined;
   readonly #stopping = new AbortController();
@@ -82,7 +84,9 @@ export class NodeRunner {
     this.#channels = openNodeChannels(this, this.#identity, stopping, deps);
     const probe = this.#channels.probeRelease.bind(this.#channels);
     this.outdatedManagers = new OutdatedManagers({ probe, stopping, clock, log });
+    this.clocks = new ClockCheck({ ...deps, node: this, stopping });
     const node: HostingNode = {
+      clockRefusal: () => this.clocks.refusal,
       outdatedManagers: this.outdatedManagers,
       identity: this.#identity,
       record: this.#record,
@@ -129,6 +133,7 @@ export class NodeRunner {
       await member.#startWorker();
       member.#refusal.resume();
       member.#discovery.start();
+      void member.clocks.run();
       if (!member.isLocked) member.#startRenewer(isNew);
     } catch (error) {
       await member.stop().catch((err: unknown) => {
@@ -336,6 +341,7 @@ export class NodeRunner {
     this.#refusal.onAccepted(this.#identity.current().role);
     if (this.registered) this.#onRegistered();
     this.#discovery.onSession(message);
+    if (!this.#stopping.signal.aborted) this.#record.saveRelays(message.relays);
     if (message.hasUsers) this.#deps.users.noteUnnamedUsers();
     // A locked node has no key to request a certificate with.
     if (!this.isLocked) this.#certificate.onSessionMessage(before, message);

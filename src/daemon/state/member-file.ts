@@ -36,6 +36,8 @@ export interface MemberState {
   readonly managers: readonly string[];
   /** The same list with node ids. Read it with `storedManagers`. */
   readonly knownManagers?: readonly ManagerAddress[];
+  /** The IP addresses of the workers that the leader has last named as relays. */
+  readonly relays?: readonly string[];
   /**
    * Set while an init, join or restore is incomplete. If the daemon exits meanwhile, the next start discards the
    * membership.
@@ -123,6 +125,7 @@ function isMemberState(body: object): body is MemberState {
     Number.isSafeInteger(state.raftId) &&
     Array.isArray(state.knownManagers ?? []) &&
     typeof (state.copyOf ?? "") === "string" &&
+    Array.isArray(state.relays ?? []) &&
     Array.isArray(state.managers) &&
     state.managers.every((address) => typeof address === "string")
   );
