@@ -10,7 +10,7 @@ import { mayStillRun } from "../../../../model/may-still-run.ts";
 import { failoverAfterMsOf } from "../../../../scheduler/volumes/failover-policy.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { withTransferCancelled } from "../volumes/advance-transfer.ts";
-import { restorePolicyOf } from "./coverage.ts";
+import { restorePolicyOf } from "../volumes/restore-coverage.ts";
 
 export interface LeasePlan {
   readonly granted: CopyLease[];

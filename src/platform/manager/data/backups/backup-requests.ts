@@ -16,9 +16,9 @@ import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
-import { checkHostsAreLost, giveUpAwaitedHost } from "../auto-restore/former-host.ts";
 import { noRepositoryText } from "../repository/no-repository.ts";
 import { consistencyGroupOf, isUnused } from "../volumes/consistency-group.ts";
+import { checkHostsAreLost, giveUpAwaitedHost } from "../volumes/former-host.ts";
 import { listVolumes } from "../volumes/list-volumes.ts";
 import { noSuchVolume } from "../volumes/remove-volumes.ts";
 import {

@@ -6,9 +6,9 @@ import type { TransferResponse } from "../../../../gen/skep/TransferResponse.ts"
 import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
 import type { Transaction } from "../../../../store/store-view.ts";
-import { checkHostsAreLost, giveUpAwaitedHost } from "../auto-restore/former-host.ts";
 import { cloneSourceBlocker } from "../volumes/clone-source.ts";
 import { consistencyGroupOf, isUnused } from "../volumes/consistency-group.ts";
+import { checkHostsAreLost, giveUpAwaitedHost } from "../volumes/former-host.ts";
 import { chooseCopy, copiesOfRef } from "../volumes/remove-volumes.ts";
 import {
   checkNoTransfer,

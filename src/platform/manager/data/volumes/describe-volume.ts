@@ -10,9 +10,9 @@ import {
   undecidedNote,
 } from "../../../../model/volumes/volume-notes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { describeWait } from "../auto-restore/former-host.ts";
 import { transferReportOf, waitsForJob } from "./advance-transfer.ts";
 import { homeSizeOf } from "./blockers.ts";
+import { describeWait } from "./former-host.ts";
 import { placementGroupOf } from "./placement-group.ts";
 import { mustMove } from "./plan-move.ts";
 import { isRestoreQueued } from "./restore-queue.ts";

@@ -12,9 +12,9 @@ import {
   unreachableText,
 } from "../../../../model/volumes/volume-notes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { restorePolicyOf } from "../../data/auto-restore/coverage.ts";
 import { describeOutlook } from "../../data/auto-restore/describe-outlook.ts";
 import { conditionOf } from "../../data/volumes/describe-volume.ts";
+import { restorePolicyOf } from "../../data/volumes/restore-coverage.ts";
 import { usersOf } from "../../data/volumes/volume-tasks.ts";
 import { isReportedDown } from "./node-problems.ts";
 import { problemOf } from "./problem.ts";

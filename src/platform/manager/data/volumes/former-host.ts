@@ -9,7 +9,7 @@ import { isDown } from "../../../../model/volumes/copies.ts";
 import { isHostAnswering } from "../../../../model/volumes/volume-notes.ts";
 import { hasLeaseManagers } from "../../../../scheduler/volumes/failover-policy.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
-import { restorePolicyOf } from "./coverage.ts";
+import { restorePolicyOf } from "./restore-coverage.ts";
 
 // A node that is down cannot report that its tasks have stopped. So nobody, neither a user nor a policy, replaces its copy
 // while its host answers or holds a lease, unless a user gives that host up (decision 0231).
