@@ -36,6 +36,7 @@ import type { JobRunJson, StartedRunJson } from "../../api/wire/run.ts";
 import type { SecretJson } from "../../api/wire/secret.ts";
 import type * as service from "../../api/wire/service.ts";
 import type {
+  AcceptedStateJson,
   ReconnectJson,
   ReconnectResultJson,
   SwarmJson,
@@ -78,6 +79,8 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     init: this.at("/swarm/init").send<string, body.InitJson>,
     join: this.at("/swarm/join").send<void, body.JoinJson>,
     reconnect: this.at("/swarm/reconnect").send<ReconnectResultJson, ReconnectJson>,
+    acceptState: this.at("/swarm/accept-state").post<AcceptedStateJson>,
+    claim: this.at("/swarm/claim").post<string>,
     leave: this.at("/swarm/leave").post<void, Force>,
     update: this.at("/swarm/update").send<void, SwarmSpecJson, Versioned & Rotations>,
     unlock: this.at("/swarm/unlock").send<void, UnlockKeyJson>,
