@@ -9,13 +9,14 @@ import { agreedNowMs, confirmedMs } from "../../../../model/agreed-time.ts";
 import { withRestored } from "../../../../model/backups/late-backups.ts";
 import { timestampMs, toTimestamp } from "../../../../model/time.ts";
 import { copiesOn, hostnameOf, inventoryOf, isDown } from "../../../../model/volumes/copies.ts";
+import { nodeRefusal } from "../../../../scheduler/reservations/node-refusal.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { capabilityBlocker, placementBlocker, sourceBlocker, targetBlocker } from "./blockers.ts";
+import { capabilityBlocker, sourceBlocker, targetBlocker } from "./blockers.ts";
 import { cloneSourceBlocker } from "./clone-source.ts";
 import { evictableTasksOn, foreignTasksOn } from "./foreign-users.ts";
 import { waitsForFormerHost } from "./former-host.ts";
 import { isFailover, mayHaveNewerWrites } from "./newer-writes.ts";
-import { areUsersStopped, placementGroupOf } from "./placement-group.ts";
+import { areUsersStopped, placementGroupOf, usersToMoveAll } from "./placement-group.ts";
 import { type GroupPlan, isOwnersMove, mustMove, usersToPlace } from "./plan-move.ts";
 import { tasksAtHome } from "./volume-tasks.ts";
 
@@ -166,9 +167,11 @@ function failureOf(
   // The remaining checks need the current reports of a connected node.
   if (node.status?.state !== "READY_NODE") return capabilityBlocker(node);
   const targetFailure = targetBlocker(view, volumes, node);
-  if (targetFailure !== "" || !isMove) return targetFailure;
+  if (targetFailure !== "") return targetFailure;
+  if (transfer?.automatic) return nodeRefusal(view, usersToMoveAll(view, volumes), node);
+  if (!isMove) return "";
   const ignoresPlacement = isOwnersMove(view, volumes, transfer?.isRequested === true);
-  return placementBlocker(view, ignoresPlacement ? [] : usersToPlace(view, group), node);
+  return nodeRefusal(view, ignoresPlacement ? [] : usersToPlace(view, group), node);
 }
 
 function isStageDone(volume: Volume, node: Node): boolean {

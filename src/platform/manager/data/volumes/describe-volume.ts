@@ -11,8 +11,8 @@ import {
 } from "../../../../model/volumes/volume-notes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { transferReportOf, waitsForJob } from "./advance-transfer.ts";
-import { homeSizeOf } from "./blockers.ts";
 import { describeWait } from "./former-host.ts";
+import { homeSizeOf } from "./free-space.ts";
 import { placementGroupOf } from "./placement-group.ts";
 import { mustMove } from "./plan-move.ts";
 import { isRestoreQueued } from "./restore-queue.ts";

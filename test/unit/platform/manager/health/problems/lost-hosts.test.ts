@@ -48,6 +48,7 @@ function lostHost({ node = down, replicas = 1, ...given }: Given) {
     users: [{ service: "db", isCurrent: true }],
     backups: { lastAt: minute(1), restorePoint },
     outage,
+    reservation: { nodeId: "node2" },
     ...given,
   });
   const view = stateWithData({
