@@ -12,6 +12,7 @@ import { addAddressCommands } from "../swarm/swarm-address.ts";
 import { addBackupCommand } from "../swarm/swarm-backup.ts";
 import { addCaCommand, type CaFlags, externalCaHelp, readCaFlags } from "../swarm/swarm-ca.ts";
 import { addCheckCommand } from "../swarm/swarm-check.ts";
+import { addHistoryCommands } from "../swarm/swarm-history.ts";
 import { type CollectorFlags, withCollector } from "../swarm/swarm-logs.ts";
 import {
   encryptedHelp,
@@ -176,6 +177,7 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
   addWebhookCommands(swarm, open);
   addSilenceCommands(swarm, open);
   addResetClockCommand(swarm, open);
+  addHistoryCommands(swarm, open);
   swarm
     .command("leave")
     .description("Leave the swarm")

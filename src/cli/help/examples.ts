@@ -79,6 +79,8 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   "swarm unsilence": ["skep swarm unsilence host2"],
   status: ["skep status", "skep status --format json"],
   "service failures": ["skep service failures web"],
+  "swarm accept-state": ["skep swarm accept-state"],
+  "swarm claim": ["skep swarm claim"],
   "swarm leave": ["skep swarm leave", "skep swarm leave --force"],
   timeline: [
     "skep timeline --since 02:00 --until 04:00",
