@@ -19,11 +19,7 @@ export async function lookUpOnce(
   kind: "udp" | "tcp" = "udp",
   timeoutMs = 4_000,
 ): Promise<string | undefined> {
-  const query = new Packet(new Packet.Question(name, Packet.TYPE.A, Packet.CLASS.IN)).toBuffer();
-  const fd = socketInNamespace(`/proc/${pid}/ns/net`, kind, 4);
-  const ask = kind === "udp" ? askByUdp : askByTcp;
-  const answer = await ask(fd, query, AbortSignal.timeout(timeoutMs)).catch(() => undefined);
-  return answer && Packet.parse(answer).answers[0]?.address;
+  return await lookUp(pid, name, kind, timeoutMs).catch(() => undefined);
 }
 
 /**
@@ -41,13 +37,13 @@ export async function withLookups(
   const lookups: Promise<string[]>[] = [];
   let isDone = false;
   const check = async (pid: number, name: string, kind: "udp" | "tcp", round: number) => {
-    const address = await lookUpOnce(
-      pid,
-      name.replace("*", String(lookups.length)),
-      kind,
-      timeoutMs,
+    const start = new Date();
+    return await lookUp(pid, name.replace("*", String(lookups.length)), kind, timeoutMs).then(
+      () => [],
+      (error: unknown) => [
+        `${name} by ${kind} from ${pid} in round ${round}, at ${start.toISOString()}: ${String(error)} after ${Date.now() - start.getTime()} ms`,
+      ],
     );
-    return address === undefined ? [`${name} by ${kind} from ${pid} in round ${round}`] : [];
   };
   const load = async () => {
     for (let round = 0; !isDone && round < roundsMax; round += 1) {
@@ -65,6 +61,21 @@ export async function withLookups(
   };
   await Promise.all([load(), act()]);
   assert.deepEqual((await Promise.all(lookups)).flat(), []);
+}
+
+async function lookUp(
+  pid: number,
+  name: string,
+  kind: "udp" | "tcp",
+  timeoutMs = 4_000,
+): Promise<string> {
+  const query = new Packet(new Packet.Question(name, Packet.TYPE.A, Packet.CLASS.IN)).toBuffer();
+  const fd = socketInNamespace(`/proc/${pid}/ns/net`, kind, 4);
+  const ask = kind === "udp" ? askByUdp : askByTcp;
+  const { header, answers } = Packet.parse(await ask(fd, query, AbortSignal.timeout(timeoutMs)));
+  const address = answers[0]?.address;
+  if (address === undefined) throw new Error(`no address, with response code ${header.rcode}`);
+  return address;
 }
 
 async function askByUdp(fd: number, query: Buffer, signal: AbortSignal): Promise<Buffer> {
