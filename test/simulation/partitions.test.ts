@@ -29,6 +29,15 @@ const required = [
   "down node's address in use",
   "reconnect of a down node",
   "election in a healthy cluster",
+  "clone of the only manager",
+  "clone restarts first",
+  "copy of a manager refused",
+  "copy of a worker refused",
+  "snapshot of one of the managers with memory",
+  "snapshot of the only manager without memory",
+  "node holds back",
+  "older state accepted",
+  "data kept for an accepted history",
 ];
 
 describe("partial failures in a simulated cluster", function () {
@@ -57,6 +66,13 @@ describe("partial failures in a simulated cluster", function () {
     }, /are linked/);
   });
 
+  it("let an older history delete tasks if the nodes forget their checkpoints", async () => {
+    await assert.rejects(async () => {
+      for (const seed of [47, 49, 56])
+        await runClusterSim({ seed, steps: 1, partitions: true, mistake: "no checkpoints" });
+    }, /for an older history that nobody has accepted/);
+  });
+
   it("end when the user reconnects managers that have all moved", async () => {
     const { counts } = await runClusterSim({ seed: 186, steps: 1, partitions: true });
     assert.ok(counts.has("reconnect without a leader"));
@@ -66,6 +82,8 @@ describe("partial failures in a simulated cluster", function () {
     [99, "give a task the memory back that replacements have taken"],
     [145, "let a replica move back whose first attempt has lost its room to another task"],
     [366, "let replicas swap back between two full nodes"],
+    [46, "keep the newer tasks when the only manager returns to a snapshot with memory"],
+    [370, "let a node forget the address of a clone that is gone"],
     [476, "let an update go on whose successors have all claimed places on one node"],
   ] as const) {
     it(name, async () => {

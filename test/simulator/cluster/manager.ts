@@ -22,7 +22,7 @@ import { HostClock } from "../world/sim-clock.ts";
 import { SimDisk } from "../world/sim-disk.ts";
 import { hostOf, type SimNetwork } from "../world/sim-network.ts";
 import type { SimProcess, Timeline } from "../world/sim-timeline.ts";
-import type { ClusterOracle } from "./oracle.ts";
+import { ClusterOracle } from "./oracle.ts";
 
 /** Bugs that a simulated manager can have on purpose. */
 export type Mistake =
@@ -39,7 +39,9 @@ export type Mistake =
   /** The tasks go on writing during the last pass of a backup. */
   | "no pause"
   /** Nodes do not search for managers whose addresses have changed. */
-  | "no discovery";
+  | "no discovery"
+  /** Nodes open their sessions without a check of history. */
+  | "no checkpoints";
 
 /** The view that a manager has of a network with addresses. Without one, a host's name is its address. */
 export interface ManagerNetworking {
@@ -69,6 +71,8 @@ interface Life {
   readonly store: Store;
   readonly control: ControlMethods;
   raft: RaftNode | undefined;
+  /** Makes this process the one that gets the messages for its Raft id. */
+  listen?: () => void;
   leadership: Leadership<PlatformLeader> | undefined;
   /** The voters now, and those before the last membership change. */
   voters: readonly (readonly number[])[];
@@ -77,6 +81,7 @@ interface Life {
 /** A simulated manager host with the daemon's raft node, store and leader components. */
 export class SimManager {
   readonly raftId: number;
+  /** The name of its machine, which is also its node id unless the machine is a clone. */
   readonly name: string;
   readonly disk: SimDisk;
   readonly clock: HostClock;
@@ -85,25 +90,43 @@ export class SimManager {
   #peers: readonly RaftMember[] = [];
   /** Whether the manager was removed from the group for good. */
   isRemoved = false;
+  /** If set, it is called when Raft stops because the log lacks acknowledged entries, and the process runs on. */
+  onLostEntries: ((reason: string) => void) | undefined;
 
-  constructor(raftId: number, world: ManagerSurroundings) {
+  constructor(raftId: number, world: ManagerSurroundings, copyName?: string) {
     this.raftId = raftId;
-    this.name = hostOf(raftId);
+    this.name = copyName ?? hostOf(raftId);
     this.#world = world;
     const { timeline, random, mistake, count } = world;
     const report = (violation: string): void => world.report(`${this.name}: ${violation}`);
     // Each seed uses both kinds of log: the real one, and one that guarantees only the minimum.
-    const kind = raftId % 2 === 0 ? "segments" : "writes";
+    const kind = raftId % 2 === 0 && copyName === undefined ? "segments" : "writes";
     this.disk = new SimDisk(mistake === "unsynced writes" ? "lies" : kind, {
       ...{ timeline, random, count, report },
     });
     this.clock = new HostClock(timeline);
-    world.oracle.attach(raftId, this.disk);
+  }
+
+  /** A manager that has not started, with a copy of this one's disk. */
+  copy(name: string, isAlone: boolean): SimManager {
+    const world = this.#world;
+    // The copies of a sole manager are separate Raft groups.
+    const oracle = isAlone ? new ClusterOracle(world.count, world.report) : world.oracle;
+    const copy = new SimManager(this.raftId, { ...world, oracle }, name);
+    copy.disk.copyFrom(this.disk);
+    copy.#peers = this.#peers;
+    return copy;
+  }
+
+  /** Takes the place of a copy that has run while this process was paused. */
+  resume(): void {
+    this.#world.oracle.attach(this.raftId, this.disk);
+    this.#life?.listen?.();
   }
 
   get member(): RaftMember {
     const address = this.#world.networkingOf?.(this.name).address ?? `${this.name}:2377`;
-    return { raftId: this.raftId, nodeId: this.name, address };
+    return { raftId: this.raftId, nodeId: hostOf(this.raftId), address };
   }
 
   get process(): SimProcess | undefined {
@@ -143,6 +166,10 @@ export class SimManager {
     if (this.#world.mistake !== "own time") clusterClock.follow(life.store);
     this.#life = life;
     timeline.note(`start ${this.name}`);
+    this.#world.oracle.attach(this.raftId, this.disk);
+    const transport = network.transport(this.raftId, process, (raftId) =>
+      removedRaftIds(life.store.view().cluster()).has(raftId),
+    );
     RaftNode.start(
       {
         ...{ tickMs: 100, electionTicks: 10, heartbeatTicks: 1 },
@@ -154,9 +181,13 @@ export class SimManager {
       {
         storage: this.disk.openLog(process),
         snapshots: this.disk.openSnapshots(process),
-        transport: network.transport(this.raftId, process, (raftId) =>
-          removedRaftIds(life.store.view().cluster()).has(raftId),
-        ),
+        transport: {
+          ...transport,
+          start(handler) {
+            life.listen = () => transport.start(handler);
+            life.listen();
+          },
+        },
         stateMachine: this.#observed(life),
         resolveAddress: this.#world.networkingOf?.(this.name).resolveAddress,
         clock,
@@ -190,7 +221,7 @@ export class SimManager {
     });
     void raft.failed.then((error) => this.#ended(life, error));
     life.leadership = new Leadership({
-      nodeId: this.name,
+      nodeId: hostOf(this.raftId),
       store: life.store,
       raft,
       bootstrap: this.#peers.length > 0 ? undefined : this.#firstObjects(),
@@ -209,6 +240,12 @@ export class SimManager {
   /** The daemon exits when raft has failed, and is then restarted. */
   #ended(life: Life, error: unknown): void {
     if (this.#life !== life || !life.process.isAlive) return;
+    if (this.onLostEntries && isClusterError(error, "DATA_LOSS")) {
+      life.raft = undefined;
+      life.leadership = undefined;
+      this.onLostEntries(error.message);
+      return;
+    }
     const isDisk = isClusterError(error) && /cannot write: (EIO|ENOSPC)/.test(error.message);
     if (!isDisk) this.#world.report(`${this.name} failed: ${String(error)}`);
     this.#world.count("raft stopped by a disk error");

@@ -8,11 +8,13 @@ import { serviceDefinition } from "../../../src/rpc/load-proto.ts";
 import { Detours, type DetoursDeps } from "../../../src/rpc/relay/detours.ts";
 import type { SimProcess, Timeline } from "../world/sim-timeline.ts";
 import type { Connection, Connections } from "./connections.ts";
-import type { Ground } from "./ground.ts";
+import { type Ground, nodeIdOf } from "./ground.ts";
+import type { History } from "./history.ts";
 
 /** The gRPC server of a manager's process. */
 export interface SimServer {
   readonly process: SimProcess;
+  readonly history: History;
   /** Throws if the node may not call. */
   handlersFor(nodeId: string): object;
 }
@@ -52,7 +54,7 @@ export class SimChannels {
         const arrives = this.#arrives(manager, relay);
         const away = ground.away.get(ground.holderOf(manager) ?? "");
         await sleep(deps.clock, arrives && away !== "frozen" ? 5 : 60_000, signal).catch(() => {});
-        return arrives && this.#serverAt(manager) !== undefined && !away && !signal.aborted;
+        return arrives && this.serverAt(manager) !== undefined && !away && !signal.aborted;
       },
     });
     this.detours.onChange((address) => this.#pool.delete(address));
@@ -129,13 +131,13 @@ export class SimChannels {
   }
 
   /** Undefined unless a manager of this swarm listens there, or did so before its daemon ended. */
-  #serverAt(address: string): SimServer | undefined {
+  serverAt(address: string): SimServer | undefined {
     return this.#world.servers.get(this.#world.ground.listenerAt(address) ?? "");
   }
 
   #connectionTo(address: string): Connection {
     const { connections, timeline, ground } = this.#world;
-    const process = this.#serverAt(address)?.process ?? noServer;
+    const process = this.serverAt(address)?.process ?? noServer;
     const known = this.#pool.get(address);
     if (known?.state === "open" && known.server === process) return known;
     const [relay, holder] = [this.detours.relayTo(address), ground.holderOf(address)];
@@ -154,7 +156,7 @@ export class SimChannels {
     signal?.throwIfAborted();
     const { timeline, connections } = this.#world;
     const client = this.#process;
-    const server = this.#serverAt(address);
+    const server = this.serverAt(address);
     const connection = this.#connectionTo(address);
     const codec = must(serviceDefinition(service)[method], method);
     const [requests, responses] = [newQueue<unknown>(), newQueue<Out>()];
@@ -187,11 +189,12 @@ export class SimChannels {
       connection.send(client, () => responses.push(codec.responseDeserialize(bytes)));
     };
     const serve = async (): Promise<void> => {
-      const handlers = must(server, "a server").handlersFor(client.name) as Record<string, Handler>;
+      const nodeId = nodeIdOf(client.name);
+      const handlers = must(server, "a server").handlersFor(nodeId) as Record<string, Handler>;
       const handler = must(handlers[method.replace(/^./, (first) => first.toLowerCase())], method);
       if (onAccepted) connection.send(client, () => responses.closed || onAccepted());
       const context: CallContext = {
-        peer: { nodeId: client.name, role: "worker" },
+        peer: { nodeId, role: "worker" },
         signal: served.signal,
         remoteAddress: connections.addressOf(connection),
       };

@@ -5,6 +5,8 @@ import type { SimHost } from "./host.ts";
 import type { Witness } from "./witness.ts";
 
 const nameMs = 60_000;
+/** A path that only one end probes is named once a dead host would be down: a minute after the probes have failed. */
+const nameOneSidedMs = 75_000;
 const listEveryMs = 4_000;
 
 /** What `skep status` lists. */
@@ -45,16 +47,16 @@ export class ProblemCheck {
   #checkDataPaths({ name }: SimHost): void {
     const witness = this.#witness;
     const { ground } = witness;
+    const isUsed = (one: string) =>
+      ground.runs.some(({ host, end, task }) => host === one && !end && !task.jobIteration);
     for (const peer of ground.names) {
       if (ground.passes("large data", name, peer) || !witness.isInTouch(peer, 0)) continue;
-      const isUsed = ground.runs.some(
-        ({ host, end, task }) => host === peer && !end && !task.jobIteration,
-      );
-      if (isUsed) this.#expect("data path", [name, peer]);
+      if (isUsed(peer))
+        this.#expect("data path", [name, peer], isUsed(name) ? nameMs : nameOneSidedMs);
     }
   }
 
-  #expect(what: string, hosts: readonly string[]): void {
+  #expect(what: string, hosts: readonly string[], withinMs = nameMs): void {
     const witness = this.#witness;
     const { nowMs } = witness.world.timeline;
     if (nowMs >= this.#listedMs + listEveryMs) {
@@ -65,6 +67,6 @@ export class ProblemCheck {
       ({ object, text }) => object !== "service" && hosts.every((host) => text.includes(host)),
     );
     if (isNamed) witness.world.count(`${what} named`);
-    else witness.tolerate(nameMs, `no problem names the ${what} ${hosts.join(" to ")}`);
+    else witness.tolerate(withinMs, `no problem names the ${what} ${hosts.join(" to ")}`);
   }
 }

@@ -75,6 +75,12 @@ export class Connections {
     return `${ip}:${this.#all.indexOf(connection) + 1}`;
   }
 
+  /** Ends the connections of a process, as if the other sides had forgotten them. */
+  reset(process: SimProcess): void {
+    for (const one of this.#open)
+      if (one.state === "open" && [one.client, one.server].includes(process)) one.end("closed");
+  }
+
   check(): void {
     this.#open = this.#open.filter(({ state }) => state === "open");
     for (const connection of this.#open) connection.check();

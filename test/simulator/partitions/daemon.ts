@@ -22,6 +22,7 @@ import {
   emptyAssignmentSet,
 } from "../../../src/worker/agent/assignment-set.ts";
 import { DispatcherClient } from "../../../src/worker/agent/dispatcher-client.ts";
+import { type HistoryConflict, HistoryGuard } from "../../../src/worker/agent/history-guard.ts";
 import type { Refusal } from "../../../src/worker/agent/refusal.ts";
 import { Reporter, type SendStatuses } from "../../../src/worker/agent/reporter.ts";
 import type { SessionListener } from "../../../src/worker/agent/run-session.ts";
@@ -32,7 +33,8 @@ import type { SimManager } from "../cluster/manager.ts";
 import type { SimVolumeNode } from "../cluster/volume-node.ts";
 import { HostClock } from "../world/sim-clock.ts";
 import type { SimProcess } from "../world/sim-timeline.ts";
-import { type ChannelSurroundings, SimChannels } from "./channels.ts";
+import { type ChannelSurroundings, SimChannels, type SimServer } from "./channels.ts";
+import type { History, Moment } from "./history.ts";
 import type { HostTasks, TaskSurroundings } from "./host-tasks.ts";
 import { type MemberHost, type MemberSurroundings, SimMember } from "./member.ts";
 import { simProbes } from "./probes.ts";
@@ -44,14 +46,24 @@ export interface DaemonSurroundings
     TaskSurroundings,
     MemberSurroundings {
   readonly managers: ReadonlyMap<number, SimManager>;
+  /** Is called before a host applies the assignments of a leader with this history. */
+  onAssignments(host: HostState, history: History): void;
+  onRefusedAsCopy(host: HostState, reason: string): void;
 }
 
 /** What a daemon finds on its host, and leaves there. */
 export interface HostState extends MemberHost {
   readonly volumes: SimVolumeNode | undefined;
   readonly tasks: HostTasks;
-  readonly boots: number;
+  readonly bootId: string;
+  /** That of its manager's state. */
+  readonly history: History;
+  /** When a leader has last told it something. */
+  followed: Moment | undefined;
   assignments: AssignmentSet;
+  checkpoint: number;
+  /** The tasks whose anonymous volumes outlive them. */
+  readonly keptData: Set<string>;
   /** The endpoints to which the kernel's rules send requests. */
   backends: readonly EndpointAssignment[];
 }
@@ -65,6 +77,7 @@ export class SimDaemon implements SessionListener {
   readonly member: SimMember;
   hasSession = false;
   isRemoved = false;
+  readonly #guard: HistoryGuard;
   readonly #checks: AdoptionChecks;
   readonly #paths: PathWatch;
   readonly #host: HostState;
@@ -73,23 +86,37 @@ export class SimDaemon implements SessionListener {
   readonly #client: DispatcherClient;
   readonly #description: NodeDescription;
   readonly #news = new LeaderUpdates();
+  readonly #server: SimServer | undefined;
+  /** That of the leader with the session. */
+  #history: History | undefined;
   #leader: string | undefined;
   #leaderWatch = new AbortController();
   #hostState = "";
 
   constructor(host: HostState, world: DaemonSurroundings) {
     const { name, manager, volumes } = host;
+    const { nodeId } = host.memberFile;
     this.#host = host;
     this.#world = world;
     this.process = manager?.process ?? { name, isAlive: true, pausedUntilMs: 0 };
     this.clock = new HostClock(world.timeline).of(this.process);
     this.#description = {
-      ...must(workerNode(name).description, "a description"),
-      bootId: `boot ${host.boots}`,
+      ...must(workerNode(nodeId).description, "a description"),
+      bootId: host.bootId,
       dataPathAddress: world.ground.ipOf(name),
       addresses: { ips: [world.ground.ipOf(name)] },
     };
     const basics = { clock: this.clock, random: world.random, log: silentLogger };
+    this.#guard = new HistoryGuard({
+      checkpoint: host.checkpoint,
+      assigned: () => host.assignments,
+      save(checkpoint) {
+        host.checkpoint = checkpoint;
+      },
+      async keepData(taskIds) {
+        for (const id of taskIds) host.keptData.add(id);
+      },
+    });
     this.member = new SimMember(host, this, world);
     const managers = () => this.member.managers();
     this.channels = new SimChannels(this.process, world, {
@@ -101,7 +128,7 @@ export class SimDaemon implements SessionListener {
     this.#deps = deps;
     this.#paths = new PathWatch({
       ...basics,
-      nodeId: name,
+      nodeId,
       probes: simProbes(host, world.ground),
       isApplying: () => false,
       onUsable: (usable) => this.#balance(usable),
@@ -121,12 +148,25 @@ export class SimDaemon implements SessionListener {
       ...deps,
       describe: () => this.#describe(),
       listener: this,
+      ...(world.mistake !== "no checkpoints" && { history: this.#guard }),
     });
-    if (manager) this.#serve(manager);
+    this.#server = manager && this.#serverOf(manager);
+    this.listen();
     volumes?.daemonStarted(this.clock);
     this.#paths.setAssignments(host.assignments);
     this.member.start();
     this.clock.setTimer(0, () => this.#client.start());
+  }
+
+  /** Makes this daemon the one that answers for its machine's name. */
+  listen(): void {
+    const { name } = this.#host;
+    this.#world.members.set(name, this.member);
+    if (this.#server) this.#world.servers.set(name, this.#server);
+  }
+
+  get historyConflict(): HistoryConflict | undefined {
+    return this.#guard.conflict;
   }
 
   assigned(): AssignmentSet {
@@ -156,6 +196,8 @@ export class SimDaemon implements SessionListener {
   connected(address: string, send: SendStatuses): void {
     if (this.channels.detours.relayTo(address)) this.#world.count("session through another node");
     this.hasSession = true;
+    this.#history = this.channels.serverAt(address)?.history;
+    this.#host.followed = this.#history?.now();
     this.#paths.setLeader(true);
     this.reporter.connected(send, this.#host.tasks.statuses());
     this.#leaderWatch = new AbortController();
@@ -171,12 +213,19 @@ export class SimDaemon implements SessionListener {
     this.#leaderWatch.abort();
   }
 
-  refused({ kind, reason }: Refusal): void {
-    if (kind === "other") return;
-    if (kind === "copy") this.#world.report(`${this.#host.name} is refused as a clone: ${reason}`);
-    this.isRemoved = true;
-    this.#world.count("node learnt of its removal");
-    this.#take(emptyAssignmentSet);
+  refused(refusal: Refusal): void {
+    if (refusal.kind === "copy") {
+      this.#world.onRefusedAsCopy(this.#host, refusal.reason);
+      this.member.refusal.onRefused(refusal);
+    } else if (refusal.kind === "removed") {
+      this.isRemoved = true;
+      this.#world.count("node learnt of its removal");
+      this.#take(emptyAssignmentSet);
+    }
+  }
+
+  stopServing(): void {
+    this.#host.tasks.stopAll();
   }
 
   message(message: SessionMessage): void {
@@ -185,6 +234,9 @@ export class SimDaemon implements SessionListener {
   }
 
   async assignments(message: AssignmentsMessage): Promise<void> {
+    const history = must(this.#history, "a session");
+    this.#world.onAssignments(this.#host, history);
+    this.#host.followed = history.now();
     this.#take(applyAssignments(this.#host.assignments, message).set);
   }
 
@@ -228,7 +280,7 @@ export class SimDaemon implements SessionListener {
     };
   }
 
-  #serve(manager: SimManager): void {
+  #serverOf(manager: SimManager): SimServer {
     const dispatcher = dispatcherHandlers(
       {
         active: () => manager.leadership?.dispatcher,
@@ -247,14 +299,15 @@ export class SimDaemon implements SessionListener {
       return { raftId, members: raft.status().members };
     };
     const handlers = { ...dispatcher, move };
-    this.#world.servers.set(manager.name, {
+    return {
       process: this.process,
+      history: this.#host.history,
       handlersFor(nodeId) {
         const removed = manager.store?.view().cluster()?.blacklistedCertificates;
         if (!removed?.some((one) => one.nodeId === nodeId)) return handlers;
         const details = { refused: "node", removed: "yes" };
         throw new ClusterError("PERMISSION_DENIED", "the node was removed", { details });
       },
-    });
+    };
   }
 }

@@ -9,6 +9,14 @@ export const tickMs = 250;
 /** The name of all machines that have taken a freed address. They are nodes of another swarm. */
 export const stranger = "a stranger";
 
+/** A clone has the name of its original with this suffix. */
+export const cloneSuffix = "'";
+
+/** The node that a machine takes itself for. */
+export function nodeIdOf(machine: string): string {
+  return machine.replace(cloneSuffix, "");
+}
+
 /** What a fault drops on the way from one host to another. */
 export type Traffic = "control" | "data" | "large data";
 
@@ -32,6 +40,7 @@ export interface Run {
 
 /** What is true of the hosts and the network, whatever the daemons believe. */
 export class Ground {
+  /** Without clones. */
   readonly names: string[] = [];
   /** The hosts whose daemon does not run, and why. */
   readonly away = new Map<string, "stopped" | "frozen" | "off">();

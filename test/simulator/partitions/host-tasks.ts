@@ -12,8 +12,7 @@ import type { Reporter } from "../../../src/worker/agent/reporter.ts";
 import { nextRestartStep } from "../../../src/worker/executor/next-restart-step.ts";
 import type { SimVolumeNode } from "../cluster/volume-node.ts";
 import type { Timeline } from "../world/sim-timeline.ts";
-import type { Ground, Run } from "./ground.ts";
-import { tickMs } from "./ground.ts";
+import { type Ground, nodeIdOf, type Run, tickMs } from "./ground.ts";
 import { hasHealthCheck, rejectedName } from "./workloads.ts";
 
 /** How long the program of a job works. */
@@ -50,11 +49,33 @@ export class HostTasks {
   readonly #world: TaskSurroundings;
   readonly #volumes: SimVolumeNode | undefined;
   readonly #tasks = new Map<string, LocalTask>();
+  readonly #sandboxes: Set<string>;
 
   constructor(host: string, world: TaskSurroundings, volumes: SimVolumeNode | undefined) {
     this.#host = host;
     this.#world = world;
     this.#volumes = volumes;
+    // A clone has the task ids of its original, and nobody sends it requests.
+    this.#sandboxes = nodeIdOf(host) === host ? world.ground.sandboxes : new Set();
+  }
+
+  /** Takes on the records of another machine, and with `isRunning` its containers too. */
+  copyFrom(other: HostTasks, isRunning: boolean): void {
+    for (const [id, { task, status, isAssigned, run }] of other.#tasks) {
+      const local: LocalTask = { task, status, isAssigned };
+      this.#tasks.set(id, local);
+      if (run && !run.end && isRunning) this.#start(local);
+      else if (run) local.run = { ...run, host: this.#host, end: run.end ?? "lost power" };
+    }
+  }
+
+  /** Brings back the sandboxes of the running containers, after a copy has had this machine's place. */
+  resume(): void {
+    for (const [id, { run }] of this.#tasks) if (run && !run.end) this.#sandboxes.add(id);
+  }
+
+  losePower(): void {
+    for (const { run } of this.#tasks.values()) if (run) this.end(run, "lost power");
   }
 
   /** What a new session begins with. */
@@ -86,7 +107,7 @@ export class HostTasks {
   }
 
   end(run: Run, how: NonNullable<Run["end"]>): void {
-    if (how === "lost power") this.#world.ground.sandboxes.delete(run.task.id);
+    if (how === "lost power") this.#sandboxes.delete(run.task.id);
     if (run.end) return;
     this.#volumes?.exit(run.task.id);
     this.#world.ground.end(run, how);
@@ -103,7 +124,7 @@ export class HostTasks {
   step(daemon: TaskDaemon): void {
     for (const [id, local] of this.#tasks) {
       if (isTerminal(local.status.state)) {
-        if (!local.isAssigned || !local.task.forwarding) this.#world.ground.sandboxes.delete(id);
+        if (!local.isAssigned || !local.task.forwarding) this.#sandboxes.delete(id);
         if (!local.isAssigned) this.#tasks.delete(id);
         continue;
       }
@@ -116,7 +137,7 @@ export class HostTasks {
     const { task, status, run } = local;
     if (isTerminal(state)) {
       this.#volumes?.containers.delete(task.id);
-      if (!task.forwarding) this.#world.ground.sandboxes.delete(task.id);
+      if (!task.forwarding) this.#sandboxes.delete(task.id);
     }
     const timestamp = toTimestamp(clock.now());
     const runningAt = status.runningAt ?? (state === "RUNNING" ? timestamp : null);
@@ -177,8 +198,7 @@ export class HostTasks {
       endedAtMs: local.crash.atMs,
       nowMs,
       noLeaderMs: daemon.reporter.noLeaderMs(),
-      canRunAgain:
-        this.#world.ground.sandboxes.has(task.id) && (this.#volumes?.mayRestart(task) ?? true),
+      canRunAgain: this.#sandboxes.has(task.id) && (this.#volumes?.mayRestart(task) ?? true),
     });
     if (kind === "report" || local.crash.hasLeader) return "FAILED";
     if (kind === "wait") return status.state === "STARTING" ? undefined : "STARTING";
@@ -193,7 +213,7 @@ export class HostTasks {
     const { ground, timeline } = this.#world;
     const run = ground.begin(local.task, this.#host);
     local.run = run;
-    ground.sandboxes.add(run.task.id);
+    this.#sandboxes.add(run.task.id);
     if (run.task.jobIteration)
       timeline.plan(jobMs, undefined, "job done", () => this.end(run, "completed"));
   }

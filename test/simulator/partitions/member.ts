@@ -5,6 +5,7 @@ import type { Random } from "../../../src/base/random.ts";
 import { AddressFollower } from "../../../src/daemon/cluster/address-follower.ts";
 import { MemberRecord } from "../../../src/daemon/cluster/member-record.ts";
 import { NodeDiscovery } from "../../../src/daemon/cluster/node-discovery.ts";
+import { NodeRefusal } from "../../../src/daemon/cluster/node-refusal.ts";
 import type { MemberState } from "../../../src/daemon/state/member-file.ts";
 import { announceAddress } from "../../../src/manager/membership/move-member.ts";
 import { leaderAddressOf } from "../../../src/manager/membership/raft-control.ts";
@@ -19,7 +20,7 @@ import type { Worker } from "../../../src/worker/worker.ts";
 import type { Mistake, SimManager } from "../cluster/manager.ts";
 import type { SimProcess, Timeline } from "../world/sim-timeline.ts";
 import type { SimChannels } from "./channels.ts";
-import { type Ground, stranger } from "./ground.ts";
+import { type Ground, nodeIdOf, stranger } from "./ground.ts";
 
 /** The time for a handshake, and again for the reply. */
 const hopMs = 3;
@@ -45,16 +46,18 @@ export interface MemberHost {
 
 /** What a member needs of its daemon. */
 export interface MemberDaemon
-  extends Pick<Worker, "hasSession" | "assigned" | "refreshDescription"> {
+  extends Pick<Worker, "hasSession" | "historyConflict" | "assigned" | "refreshDescription"> {
   readonly process: SimProcess;
   readonly clock: Clock;
   readonly channels: SimChannels;
   readonly isRemoved: boolean;
+  stopServing(): void;
 }
 
 /** Connects the product's discovery and address follower with a simulated host, as `NodeRunner` does with a real one. */
 export class SimMember {
   readonly discovery: NodeDiscovery;
+  readonly refusal: NodeRefusal;
   /** The calls that discovery has made in the minute before its last one. */
   dials: readonly { readonly address: string; readonly atMs: number }[] = [];
   readonly #follower: AddressFollower;
@@ -72,8 +75,15 @@ export class SimMember {
     };
     const log = silentLogger;
     const record = new MemberRecord(host.memberFile, { stateDir: { writeMember }, log });
+    const { nodeId } = record.state;
+    this.refusal = new NodeRefusal({
+      record,
+      suspendManager: async () => {},
+      stopServing: async () => daemon.stopServing(),
+      log,
+    });
     const announce = (address: string) =>
-      announceAddress({ nodeId: name, address }, must(manager?.raft, "raft"), daemon.channels);
+      announceAddress({ nodeId, address }, must(manager?.raft, "raft"), daemon.channels);
     const node = {
       isLocked: false,
       raftStatus: () => manager?.raft?.status(),
@@ -86,7 +96,7 @@ export class SimMember {
       ...deps,
       random: world.random,
       contact: (address, own, signal) => this.#contact(address, own, signal),
-      isRefused: () => daemon.isRemoved,
+      isRefused: () => daemon.isRemoved || this.refusal.text !== "",
     });
     this.#follower = new AddressFollower({
       ...deps,
@@ -94,7 +104,10 @@ export class SimMember {
       onMoved: () => this.discovery.onMoved(),
     });
     this.discovery.book.onChange(() => manager?.raft?.refreshMembers());
-    world.members.set(name, this);
+  }
+
+  get isAlive(): boolean {
+    return this.#daemon.process.isAlive;
   }
 
   start(): void {
@@ -137,13 +150,13 @@ export class SimMember {
       const reply = (contact: Contact | undefined) =>
         timeline.plan(hopMs, this.#daemon.process, "discovery reply", () => resolve(contact));
       const peer = members.get(ground.listenerAt(address) ?? "");
-      if (peer === undefined || !peer.#daemon.process.isAlive) return void reply(undefined);
+      if (peer === undefined || !peer.isAlive) return void reply(undefined);
       timeline.plan(hopMs, peer.#daemon.process, "announcement", () => {
         if (signal.aborted) return;
-        const caller = { nodeId: name, sourceIp: ground.ipOf(name) };
+        const caller = { nodeId: nodeIdOf(name), sourceIp: ground.ipOf(name) };
         const announcement = overTheWire(peer.discovery.handle(caller, overTheWire(own)));
         const role = peer.#host.manager ? "manager" : "worker";
-        reply({ nodeId: holder, role, address, announcement });
+        reply({ nodeId: nodeIdOf(holder), role, address, announcement });
       });
     });
   }

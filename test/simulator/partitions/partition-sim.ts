@@ -16,11 +16,15 @@ import { checkRequests } from "./check-requests.ts";
 import { whyNotAtRest } from "./check-rest.ts";
 import { RunCheck } from "./check-runs.ts";
 import { Connections } from "./connections.ts";
+import { Copies } from "./copies.ts";
+import type { DaemonSurroundings } from "./daemon.ts";
 import { Dependencies } from "./dependencies.ts";
 import { changes, controlFaults, Events, type Fault, otherFaults, shutdownMs } from "./events.ts";
 import { Ground, tickMs } from "./ground.ts";
+import { History } from "./history.ts";
 import { SimHost } from "./host.ts";
 import { Leases } from "./leases.ts";
+import type { SimMember } from "./member.ts";
 import { Witness } from "./witness.ts";
 import {
   describeService,
@@ -45,6 +49,9 @@ export class PartitionSim {
   readonly #leases: Leases;
   readonly #mistake: Mistake | undefined;
   readonly #hosts: SimHost[] = [];
+  readonly #members = new Map<string, SimMember>();
+  readonly #copyRandom: Random;
+  #copies: Copies | undefined;
   #check = (): void => {};
 
   constructor(options: WorldOptions) {
@@ -60,6 +67,7 @@ export class PartitionSim {
     // The scenario has numbers of its own, so that it stays the same when the product draws more or fewer.
     const seed = randomInteger(this.world.surroundings().random, 1, 2 ** 30);
     this.#random = seededRandom(seed);
+    this.#copyRandom = seededRandom(seed + 5);
     this.#ground = new Ground(this.world.timeline);
     this.#leases = new Leases(this.world, this.#ground, seededRandom(seed + 3));
     this.#connections = new Connections(this.#ground, this.world.timeline);
@@ -87,16 +95,17 @@ export class PartitionSim {
       await this.#untilAtRest(witness);
       if (isDynamic) await this.#expectNoDiscovery(witness);
       if (witness.isColdStart) await this.#rebalanceAfterDrain(witness);
+      if (!this.world.volumes) await this.#copyMachines(witness);
     } catch (error) {
       throw new Error([errorMessage(error), ...this.#ground.story].join("\n"), { cause: error });
     }
   }
 
   #networkingOf(manager: string): ManagerNetworking {
-    const daemon = () => this.#hosts.find(({ name }) => name === manager)?.daemon;
     return {
       address: this.#ground.addressOf(manager),
-      resolveAddress: (member) => daemon()?.member.discovery.book.resolve(member) ?? member.address,
+      resolveAddress: (member) =>
+        this.#members.get(manager)?.discovery.book.resolve(member) ?? member.address,
       hosts: this.#connections.watchesOf(manager),
     };
   }
@@ -120,16 +129,26 @@ export class PartitionSim {
       for (const name of workers) await store.update((tx) => tx.create("node", workerNode(name)));
       for (const name of managers) await setAvailability(name, "ACTIVE")(control, store);
     });
-    const surroundings = {
+    const surroundings: DaemonSurroundings = {
       ...world.surroundings(),
       ground,
       connections: this.#connections,
       servers: new Map(),
-      members: new Map(),
+      members: this.#members,
       mistake: this.#mistake,
+      onAssignments: (host, history) => this.#copies?.check.onAssignments(host, history),
+      onRefusedAsCopy: (host, reason) => {
+        if (this.#copies) this.#copies.check.onRefusedAsCopy(host, reason);
+        else world.report(`${host.name} is refused as a clone: ${reason}`);
+      },
     };
-    for (const name of names)
-      this.#hosts.push(new SimHost(name, surroundings, world.volumes?.addNode(name)));
+    const history = new History(world.timeline);
+    for (const name of names) {
+      const manager = [...world.members.managers.values()].find((one) => one.name === name);
+      const volumes = world.volumes?.addNode(name);
+      this.#hosts.push(new SimHost(name, surroundings, { manager, volumes, history }));
+      ground.names.push(name);
+    }
     for (const host of this.#hosts) host.start();
     const witness = new Witness(world, ground, this.#hosts);
     witness.isColdStart = isColdStart;
@@ -160,6 +179,18 @@ export class PartitionSim {
       await this.world.pass(1_000);
     }
     await this.#untilAtRest(witness);
+  }
+
+  /** The checks of partial failures end here, since they assume one machine for each node, and one history. */
+  async #copyMachines(witness: Witness): Promise<void> {
+    const copies = new Copies(witness, this.#hosts, this.#copyRandom, {
+      request: (request) => this.#request(request),
+      untilAtRest: () => this.#untilAtRest(witness),
+    });
+    this.#copies = copies;
+    this.#ground.onRun = () => {};
+    this.#check = () => copies.step();
+    await copies.run();
   }
 
   /** Checks that no node of a healthy cluster searches, not even when the leader changes. */

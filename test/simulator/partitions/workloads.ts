@@ -95,6 +95,17 @@ export function fillingService(freeBytes: readonly number[]): ServiceSpec {
   });
 }
 
+/** A service without reservations that always restarts, and updates all of its tasks at once. */
+export function plainService(name: string, image: string, mode: ServiceSpecInput): ServiceSpec {
+  return aServiceSpec({
+    annotations: { name },
+    task: aTaskSpec({ container: { image } }),
+    endpoint: { ports: [{ targetPort: 80 }] },
+    update: { parallelism: 0, failureAction: "CONTINUE_UPDATE", monitor: toDuration(1_000) },
+    ...mode,
+  });
+}
+
 /** A service that is bound to a host, reserves memory there, and is always rejected. */
 export function rejectedService(host: string): ServiceSpec {
   return aServiceSpec({

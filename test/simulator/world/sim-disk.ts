@@ -82,6 +82,13 @@ export class SimDisk {
     return termIn(this.#synced, index);
   }
 
+  /** Takes on the completed writes of another disk. This one must be of the kind "writes". */
+  copyFrom(other: SimDisk): void {
+    assert(this.#kind === "writes", "segments cannot be copied");
+    this.#synced = other.written;
+    for (const [name, file] of other.#files) this.#files.set(name, file);
+  }
+
   /** Ends a process. Completed writes remain, and the pending one may. */
   processEnded(): void {
     const isThere = this.#random.float() < 0.5;
