@@ -18,7 +18,7 @@ import type { StoreView } from "../../../../store/store-view.ts";
 import { noRepositoryText } from "../repository/no-repository.ts";
 import { linkedVolumesOf } from "../volumes/linked-volumes.ts";
 import { areUsersStopped } from "../volumes/placement-group.ts";
-import { restoreGroupOf, restorePolicyOf } from "./coverage.ts";
+import { restoreGroupOf, restorePolicyOf } from "../volumes/restore-coverage.ts";
 import { hostDataBlocker } from "./host-path-blockers.ts";
 import { restoreNeedsOf, uncoveredMountBlocker } from "./restore-needs.ts";
 

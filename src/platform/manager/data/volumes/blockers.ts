@@ -84,9 +84,6 @@ export function spaceBlocker(view: StoreView, volumes: readonly Volume[], node: 
   return `node ${hostnameOf(node)} has ${formatBytes(free)} free, but needs ${formatBytes(needed)}`;
 }
 
-export { nodeRefusal as placementBlocker } from "../../../../scheduler/reservations/node-refusal.ts";
-export { homeSizeOf };
-
 // Standalone containers and untracked tasks, such as those of global services, would not follow the volume, so they
 // block its transfer. Tasks of other stacks do not, because the transfer stops them.
 function untrackedUserBlocker(view: StoreView, node: Node, volume: Volume): string {

@@ -18,7 +18,6 @@ import { taskOfSlot, volumeOfMount } from "../../../../model/volumes/task-volume
 import { currentUsersOf, trackedVolumesOf } from "../../../../model/volumes/tracking.ts";
 import { placeRestore } from "../../../../scheduler/reservations/place-restores.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { restoreGroupOf } from "../../data/auto-restore/coverage.ts";
 import { hostDataBlocker } from "../../data/auto-restore/host-path-blockers.ts";
 import { restoreNeedsOf, uncoveredMountBlocker } from "../../data/auto-restore/restore-needs.ts";
 import { backupPolicyOf } from "../../data/volumes/backup-policy.ts";
@@ -26,6 +25,7 @@ import { capabilityBlocker } from "../../data/volumes/blockers.ts";
 import { isUnused } from "../../data/volumes/consistency-group.ts";
 import { linkedVolumesOf } from "../../data/volumes/linked-volumes.ts";
 import { usersToMoveAll } from "../../data/volumes/placement-group.ts";
+import { restoreGroupOf } from "../../data/volumes/restore-coverage.ts";
 import { quorumRisk } from "./node-risks.ts";
 import { addHostCommand } from "./remedy-text.ts";
 

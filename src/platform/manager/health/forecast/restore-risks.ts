@@ -9,8 +9,8 @@ import { nameOf } from "../../../../model/object-name.ts";
 import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import { currentUsersOf } from "../../../../model/volumes/tracking.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
-import { restorePolicyOf } from "../../data/auto-restore/coverage.ts";
 import { restoreOutlookOf, withOutage } from "../../data/auto-restore/outlook.ts";
+import { restorePolicyOf } from "../../data/volumes/restore-coverage.ts";
 import { idleLabelRisks } from "./failover-risks.ts";
 import {
   distinctRisks,

@@ -5,10 +5,10 @@ import type { PathKind } from "../../../../../../src/gen/skep/PathKind.ts";
 import type { ServiceSpecInput } from "../../../../../../src/gen/skep/ServiceSpec.ts";
 import { watchedPaths } from "../../../../../../src/model/host-paths/pinning.ts";
 import { toTimestamp } from "../../../../../../src/model/time.ts";
-import { restorePolicyOf } from "../../../../../../src/platform/manager/data/auto-restore/coverage.ts";
 import { restoreOutlookOf } from "../../../../../../src/platform/manager/data/auto-restore/outlook.ts";
 import { noBackups } from "../../../../../../src/platform/manager/data/backups/plan-backup.ts";
 import { backupCommandFor } from "../../../../../../src/platform/manager/data/volumes/backup-command.ts";
+import { restorePolicyOf } from "../../../../../../src/platform/manager/data/volumes/restore-coverage.ts";
 import { forecastSteps } from "../../../../../../src/platform/manager/health/forecast/forecast.ts";
 import { aCluster, aNode } from "../../../../../support/fakes/builders.ts";
 import {

@@ -1,1 +1,0 @@
-export { restoreGroupOf, restorePolicyOf } from "../volumes/restore-coverage.ts";
