@@ -85,6 +85,7 @@ export const timeFields: Readonly<Record<string, TimeKind>> = {
   "AbandonedBackup.knownUntil": "fixed",
   "AutomaticRestore.lastSeenAt": "fixed",
   "BackupResult.at": "fixed",
+  "RepositoryStatus.originalWroteAt": "fixed",
   "BlacklistedCertificate.expiry": "fixed",
   "DamagedSnapshot.at": "fixed",
   "ForwardStep.acceptedAt": "fixed",

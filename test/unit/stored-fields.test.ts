@@ -19,6 +19,18 @@ const rules: Record<string, Rule> = {
   "Service.blocksMetadataByDefault": {
     ifLost: "the service reaches the metadata service, as in that release, and the doctor names it",
   },
+  "BackupResult.limits": {
+    ifLost: "only the listing of the backups shows them, until the next one",
+  },
+  "VolumeInventory.fileSystem": { ifLost: "no loss of metadata is predicted for that node" },
+  "TransferReport.metadataLoss": { ifLost: "the restore is tried again, as in that release" },
+  "TransferReport.isRepositoryUnavailable": { ifLost: "the next attempt waits for its backoff" },
+  "TransferFailure.attempts": { ifLost: "each node is tried once more before a loss is accepted" },
+  "AutomaticRestore.metadataLoss": { ifLost: "only the timeline and the node's log name the loss" },
+  "Service.hold": { ifLost: "the job of a restored swarm runs, as in that release" },
+  "Webhook.isUrlHeld": { ifLost: "a restored swarm sends alerts, as in that release" },
+  "Webhook.isHeartbeatHeld": { ifLost: "a restored swarm calls the URL, as in that release" },
+  "RepositoryStatus.originalWroteAt": { ifLost: "the next scan of the repository finds it" },
   "OneOffSpec.isDetached": { feature: detachedRuns },
   "Service.servedImages": { ifLost: "they are inferred from the revisions that have completed" },
   "ReleaseStep.isDeferred": { ifLost: "the step does not wait for the others, as in that release" },
