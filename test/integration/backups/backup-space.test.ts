@@ -68,6 +68,14 @@ function describeSuccesses(): void {
     assert.equal(node.restic.reusedLive, node.fileCount() - 2);
   });
 
+  it("sees folders that are swapped while restic reads their files, and swapped back", async () => {
+    node.shell(`${overwrite("table")}; mkdir p q; echo x > p/f; echo y > q/f; touch -r p/f q/f`);
+    await node.settle();
+    const swap = "mv p r; mv q p; mv r q";
+    await node.backUpAndCompare({ beforeLiveUpload: swap, afterLiveUpload: swap });
+    assert.notEqual(node.restic.reusedLive, undefined);
+  });
+
   it("sees the changes before, between and after the steps", async () => {
     node.shell(overwrite("table"));
     await node.settle();

@@ -83,6 +83,13 @@ function describeChanges(): void {
     assert.ok((await node.backUpAndCompare()) > 0);
   });
 
+  it("sees folders that are swapped while rsync copies their files, and swapped back", async () => {
+    node.shell("echo x > a/file; echo y > b/file; touch -r a/file b/file");
+    await node.settle();
+    await node.backUpAndCompare({ inLivePass: swapFolders, beforePause: swapFolders });
+    assert.ok((await node.backUpAndCompare()) > 0);
+  });
+
   it("sees repeated writes to one mapped page", async () => {
     const writer = spawn("python3", ["-c", mapWriter], { cwd: node.at("disk/data") });
     const ended = once(writer, "exit");

@@ -5,6 +5,7 @@ import { dataEntry } from "../../../../model/backups/backup-series.ts";
 import { stagingTag } from "../../../../model/backups/snapshot-tags.ts";
 import { listScript } from "../rsync/listing.ts";
 import { runScript } from "../rsync/run-script.ts";
+import { printSuspects, printTwins } from "../rsync/swapped-folders.ts";
 import type { StagedMember, Upload } from "./backup-job.ts";
 import { eraseBaseline } from "./baseline.ts";
 import type { Baselines } from "./baselines.ts";
@@ -49,7 +50,13 @@ mkdir -p /work/tree
 // Gives each remaining file the size from its record.
 const chooseUnchangedScript = `
 cd /work
-sort -z -S 8M after | comm -z -12 - ${surveyFile} | sed -z '/^[^ ]*:recent /d' > valid
+sort -z -S 8M -o after after
+sed -z '/^[^ ]*:recent /d' ${surveyFile} > settled
+comm -z -23 after settled > changed
+${printTwins(surveyFile)} > twins
+${printSuspects("twins", "changed")} > suspects
+comm -z -12 after settled | comm -z -23 - suspects > valid
+rm settled changed twins suspects
 ${keepValidFiles}
 cut -z -d ' ' -f 2- files | cmp -s - paths || { echo 'folders were moved while it was read' >&2; exit 1; }
 cut -z -d ' ' -f 1 files | paste -z -d ' ' - sizes > chosen

@@ -1,3 +1,5 @@
+import { printSuspects, printTwins } from "./swapped-folders.ts";
+
 // rsync skips a file whose size and mtime are unchanged, and so misses some changes. Each pass therefore starts with a
 // listing of the source, as records "SIZE:INODE:CTIME=SIGNATURE PATH". SIZE is "BYTES+BLOCKS", and is empty except for
 // regular files. The ctime cannot be forged, and the inode reveals that a parent folder was swapped. The destination
@@ -102,6 +104,18 @@ if [ -s found ]; then
 fi
 `;
 
+// `twins` has those that the previous pass has copied.
+const addSuspects = `
+${printSuspects("twins", "new")} | comm -z -12 - listing > paths
+sort -zu -S 8M -o new new paths
+`;
+
+const recordTwins = `
+if grep -zaq '^[0-9]' new; then ${printTwins("listing")} > paths; else : > paths; fi
+sort -z -S 8M new | comm -z -12 - paths > found
+mv found twins
+`;
+
 /** A size that `markScript` prints; undefined for another line. */
 export function parseSize(line: string): { bytes: number; hasHoles: boolean } | undefined {
   const [, bytes, blocks] = /^(\d+)\+(\d+)$/.exec(line) ?? [];
@@ -126,6 +140,7 @@ rm -f ${changesFile} copied
 touch "known-$2"
 sort -z -S 8M -o listing
 comm -z -13 "known-$2" listing > new
+if [ -s twins ]; then ${addSuspects} fi
 if [ -s ${pinnedFile} ]; then ${addLinkedNames} fi
 if [ -e copied ]; then ${compareWithInventory} else ${followRenames} fi
 sed -z '/^:/d' new | cut -z -d ' ' -f 2- > paths
@@ -135,6 +150,7 @@ sort -zu -S 8M -o paths paths
 xargs -0r sh -c 'find "$@" -maxdepth 0 -type f \\( -links +1 -delete -o -exec touch -md @123456789 {} + \\)' sh < paths
 if [ -e copied ]; then ${writeChanges} fi
 if [ "$1" = live ]; then
+  ${recordTwins}
   ${withoutRecent} listing > settled
   mv settled "known-$2"
 else
