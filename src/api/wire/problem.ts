@@ -91,6 +91,8 @@ export interface WebhookJson {
   readonly Server: string;
   readonly HeartbeatServer?: string;
   readonly HeartbeatError?: string;
+  /** The URLs that a restored swarm does not call until it is resumed. */
+  readonly Held?: readonly ("alerts" | "heartbeat")[];
   readonly Kind: string;
   readonly After: number;
   readonly Name: string;

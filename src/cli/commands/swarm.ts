@@ -31,6 +31,7 @@ import {
   advertiseHelp,
   dataPathHelp,
 } from "../swarm/swarm-restore.ts";
+import { addResumeCommand } from "../swarm/swarm-resume.ts";
 import { type ProxyFlags, withProxySettings } from "../swarm/swarm-routes.ts";
 import { updateSwarm } from "../swarm/swarm-settings.ts";
 import { addSilenceCommands } from "../swarm/swarm-silence.ts";
@@ -173,6 +174,7 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
   addUnlockCommands(swarm, open);
   addBackupCommand(swarm, open);
   addRestoreCommand(swarm, open);
+  addResumeCommand(swarm, open);
   addRepositoryCommands(swarm, open);
   addWebhookCommands(swarm, open);
   addSilenceCommands(swarm, open);

@@ -74,6 +74,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   "swarm webhook show": ["skep swarm webhook show"],
   "swarm webhook test": ["skep swarm webhook test"],
   "swarm webhook unset": ["skep swarm webhook unset"],
+  "swarm resume": ["skep swarm resume"],
   "swarm silence": ["skep swarm silence host2 --for 2h", "skep swarm silence --kind disk-use"],
   "swarm reset-clock": ["skep swarm reset-clock --dry-run", "skep swarm reset-clock"],
   "swarm unsilence": ["skep swarm unsilence host2"],

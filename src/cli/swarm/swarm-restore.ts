@@ -181,6 +181,8 @@ async function finish(
   const addresses = await session.client.addresses.list().catch(() => []);
   for (const { Address, Problem } of addresses)
     if (Problem) session.warn(`address ${Address}: ${Problem}`);
+  const listed = await session.client.swarm.problems().catch(() => undefined);
+  for (const { Kind, Text } of listed?.Problems ?? []) if (Kind === "held") session.warn(Text);
   const { Spec } = await session.client.swarm.inspect();
   if (Spec.EncryptionConfig?.AutoLockManagers === true) {
     session.warn(

@@ -94,6 +94,7 @@ async function show(session: Session, { json }: { json?: boolean }): Promise<voi
       ["Name", webhook.Name],
       ["Heartbeat", webhook.HeartbeatServer ?? ""],
       ["Heartbeat failed", webhook.HeartbeatError ?? ""],
+      ["Held", webhook.Held ? `${webhook.Held.join(" and ")}, until "skep swarm resume"` : ""],
       ["After", `${webhook.After / 1e9}s`],
       ["Last message", DeliveredAt ? formatAge(session.now() - parseTime(DeliveredAt)) : "none"],
       ["Failed", webhook.Error],

@@ -48,6 +48,7 @@ import type { AddressJson, AddressSpecJson } from "../../api/wire/swarm-address.
 import type { RestoredSwarmJson } from "../../api/wire/swarm-backup.ts";
 import type { SwarmCheckJson, SwarmCheckQuery } from "../../api/wire/swarm-check.ts";
 import type * as repo from "../../api/wire/swarm-repository.ts";
+import type { HeldJson } from "../../api/wire/swarm-resume.ts";
 import type { InfoJson, VersionInfoJson } from "../../api/wire/system.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import type { DeployIntentJson, UserChangeJson, UsersJson } from "../../api/wire/user.ts";
@@ -91,6 +92,7 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     problems: this.at("/swarm/problems").get<problem.ProblemsJson>,
     silence: this.at("/swarm/silence").send<problem.ProblemsJson, problem.SilenceSpecJson>,
     unsilence: this.at("/swarm/unsilence").send<problem.ProblemsJson, problem.SilenceSpecJson>,
+    resume: this.at("/swarm/resume").post<HeldJson>,
     planClockReset: this.at("/swarm/clock-reset").get<ClockResetJson>,
     resetClock: this.at("/swarm/clock-reset").post<ClockResetJson>,
     journal: this.at("/swarm/journal").get<JournalJson, JournalQuery>,

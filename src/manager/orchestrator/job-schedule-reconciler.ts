@@ -29,7 +29,8 @@ export function nextScheduleStep(
   nowMs: number,
 ): ScheduleStep {
   const schedule = scheduleOf(service);
-  if (schedule === undefined || service.pendingDelete) return { kind: "wait", untilMs: undefined };
+  if (schedule === undefined || service.pendingDelete || service.hold)
+    return { kind: "wait", untilMs: undefined };
   const dueMs = nextRunMs(schedule, scheduledUntilMs(service));
   if (dueMs === undefined) return { kind: "wait", untilMs: undefined };
   if (dueMs > nowMs) return { kind: "wait", untilMs: dueMs };

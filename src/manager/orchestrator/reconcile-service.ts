@@ -1,6 +1,7 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { awaitsFirstRun } from "../../model/job-schedule.ts";
+import { isRunHeld } from "../../model/restore-hold.ts";
 import {
   cancellationOf,
   isRolledBackGlobalJob,
@@ -76,7 +77,7 @@ function planTasks(
   if (cancellationOf(service) !== "") return stopCancelledRun(service, tasks);
   const exceededMs = service.jobStatus?.exceededLimitMs;
   if (exceededMs) return failTimedOutRun(service, tasks, exceededMs);
-  if (awaitsFirstRun(service)) return [];
+  if (awaitsFirstRun(service) || isRunHeld(service)) return [];
   switch (serviceModeOf(service.spec)) {
     case "replicated":
       return reconcileReplicated(service, tasks, nodes, context);

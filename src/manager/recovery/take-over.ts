@@ -4,6 +4,7 @@ import type { NodeAvailability } from "../../gen/skep/NodeAvailability.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import { withState } from "../common/change-node.ts";
 import { recordRemoved } from "../membership/removed-members.ts";
+import { holdJobsAndAlerts } from "./hold.ts";
 
 /** The manager that continues the cluster alone. */
 export interface Survivor {
@@ -52,6 +53,7 @@ export function takeOver(tx: Transaction, survivor: Survivor): void {
     tx.create("node", soleManagerNode(survivor, "ACTIVE"));
     recordRestore(tx, survivor.nodeId);
     restartLifetimes(tx);
+    holdJobsAndAlerts(tx);
   } else tx.update("node", { ...asManager(survivingNode), managerStatus: leaderStatus(survivor) });
 }
 

@@ -130,7 +130,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         ...["/build/prune", "/grpc", "/session"],
         ...subpaths("/swarm", "init join reconnect leave update unlock backup restore repository"),
         ...subpaths("/swarm", "accept-state claim"),
-        ...subpaths("/swarm", "addresses acme acme/retry site-ca/rotate"),
+        ...subpaths("/swarm", "addresses acme acme/retry site-ca/rotate resume"),
         ...subpaths("/swarm/repository", "backup check list restore"),
         ...subpaths("/networks", "prune check {id}/connect {id}/disconnect"),
         ...subpaths("/containers", "create prune"),

@@ -1,4 +1,5 @@
 import type { ClockResetJson } from "../../api/wire/clock-reset.ts";
+import type { HeldJson } from "../../api/wire/swarm-resume.ts";
 import { must } from "../../base/assert.ts";
 import { isClusterError } from "../../base/errors.ts";
 import type { ClockResetPlan } from "../../gen/skep/ClockResetPlan.ts";
@@ -28,6 +29,7 @@ export const problemRoutes: readonly Route[] = [
   { method: "POST", pattern: "/swarm/webhook", handler: setWebhook, cluster: true },
   { method: "DELETE", pattern: "/swarm/webhook", handler: unsetWebhook, cluster: true },
   { method: "POST", pattern: "/swarm/webhook/test", handler: testWebhook, cluster: true },
+  { method: "POST", pattern: "/swarm/resume", handler: resume, cluster: true },
 ];
 
 async function problems(_: RestRequest, { backend }: RestContext): Promise<Reply> {
@@ -88,6 +90,14 @@ async function unsetWebhook(_: RestRequest, { backend }: RestContext): Promise<R
 
 function testWebhook(_: RestRequest, { backend }: RestContext): Promise<Reply> {
   return webhookReply(backend.cluster.testWebhook({}));
+}
+
+async function resume(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const { jobs, alerts, heartbeat } = await backend.cluster
+    .resumeSwarm({})
+    .catch(rethrowAsHttpError);
+  if (jobs.length === 0 && !alerts && !heartbeat) request.onEffect?.({ changes: [] });
+  return ok({ Jobs: [...jobs], Alerts: alerts, Heartbeat: heartbeat } satisfies HeldJson);
 }
 
 async function webhookReply(call: Promise<WebhookResponse>): Promise<Reply> {

@@ -247,6 +247,7 @@ export class FakeCluster implements ClusterApi {
   readonly setSilence = this.listProblems;
   readonly setWebhook = this.getWebhook;
   readonly unsetWebhook = this.getWebhook;
+  readonly resumeSwarm = async () => ({ jobs: [], alerts: false, heartbeat: false });
   readonly testWebhook = this.getWebhook;
   readonly getForecast: ClusterApi["getForecast"] = async () => ({ nodes: [], expiries: [] });
   readonly checkHosts: ClusterApi["checkHosts"] = async () => ({ isComplete: true, hosts: [] });

@@ -2,6 +2,7 @@ import { failedPrecondition } from "../../../base/errors.ts";
 import type { Webhook } from "../../../gen/skep/Webhook.ts";
 import { required, resolve } from "../../../manager/common/resolve.ts";
 import type { ControlMethods } from "../../../manager/control/methods.ts";
+import { heldIn, releaseJobsAndAlerts } from "../../../manager/recovery/hold.ts";
 import { toTimestamp } from "../../../model/time.ts";
 import { saveHeartbeatError } from "../health/alerts/heartbeat.ts";
 import { callHeartbeat, postMessage } from "../health/alerts/post-message.ts";
@@ -16,7 +17,11 @@ import {
 import type { PlatformControlDeps } from "./deps.ts";
 
 type Methods =
-  "listProblems" | "setSilence" | "listFailures" | `${"get" | "set" | "unset" | "test"}Webhook`;
+  | "resumeSwarm"
+  | "listProblems"
+  | "setSilence"
+  | "listFailures"
+  | `${"get" | "set" | "unset" | "test"}Webhook`;
 
 /** Control methods for the cluster's problems, its webhook, and the failures of services. */
 export function problemMethods({
@@ -88,6 +93,14 @@ export function problemMethods({
         if (webhook) tx.update("cluster", cluster);
       });
       return { webhook: null };
+    },
+    async resumeSwarm() {
+      await readBarrier();
+      return await store.update((tx) => {
+        const held = heldIn(tx) ?? { jobs: [], alerts: false, heartbeat: false };
+        releaseJobsAndAlerts(tx);
+        return held;
+      });
     },
     async testWebhook() {
       await readBarrier();

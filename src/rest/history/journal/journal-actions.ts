@@ -153,6 +153,7 @@ export const journalActions: Readonly<Record<string, JournalAction>> = {
   "POST /swarm/clock-reset": { text: "The swarm's clock was set back to the time of the nodes" },
   "POST /swarm/webhook": setting("The settings of the webhook were changed"),
   "DELETE /swarm/webhook": setting("The webhook was unset"),
+  "POST /swarm/resume": { text: "The jobs and alerts of the restored swarm were released" },
 };
 
 function secretOrConfigActions(

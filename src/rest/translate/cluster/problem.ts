@@ -61,10 +61,15 @@ export function failureJson(failure: Failure): FailureJson {
 }
 
 export function webhookJson(webhook: Webhook): WebhookJson {
+  const held = [
+    webhook.isUrlHeld && ("alerts" as const),
+    webhook.isHeartbeatHeld && ("heartbeat" as const),
+  ].flatMap((name) => name || []);
   return {
     Server: webhook.url,
     ...(webhook.heartbeatUrl && { HeartbeatServer: webhook.heartbeatUrl }),
     ...(webhook.heartbeatError && { HeartbeatError: webhook.heartbeatError }),
+    ...(held.length > 0 && { Held: held }),
     Kind: webhook.kind,
     After: durationJson(webhook.after) ?? 0,
     Name: webhook.name,

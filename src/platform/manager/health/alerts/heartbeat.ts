@@ -29,10 +29,13 @@ export class Heartbeat {
 
   async beatIfDue(signal: AbortSignal): Promise<void> {
     const { store, isLeader, readBarrier, beat = callHeartbeat, clock, log } = this.#deps;
-    const { heartbeatUrl: url, heartbeatError: storedError = "" } =
-      store.view().cluster()?.webhook ?? {};
+    const {
+      heartbeatUrl: url,
+      heartbeatError: storedError = "",
+      isHeartbeatHeld,
+    } = store.view().cluster()?.webhook ?? {};
     const previous = url === this.#last.url ? this.#last : undefined;
-    if (!url || signal.aborted || !isLeader()) return;
+    if (!url || isHeartbeatHeld || signal.aborted || !isLeader()) return;
     if (previous && clock.monotonic() < previous.dueMs) return;
     const call = { url, dueMs: clock.monotonic() + intervalMs, hasWorked: false };
     this.#last = call;

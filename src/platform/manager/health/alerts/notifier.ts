@@ -103,7 +103,7 @@ export class Notifier {
       this.#heartbeat
         .beatIfDue(this.#stopping.signal)
         .catch((err: unknown) => log.debug({ err }, "a heartbeat was left out"));
-      if (!this.#webhook()?.url) continue;
+      if (!this.#webhook()?.url || this.#webhook()?.isUrlHeld) continue;
       // Both share the backoff, and only the first stores its error.
       await this.#reportClusterProblems().catch((err: unknown) =>
         log.debug({ err }, "the webhook's state cannot be stored now"),

@@ -43,6 +43,10 @@ export function nextWebhook(current: Webhook | undefined, request: SetWebhookReq
     url,
     ...(heartbeatUrl && { heartbeatUrl }),
     ...(heartbeatError && { heartbeatError }),
+    // A URL that the request gives is the user's choice, even if a restored swarm had held it.
+    ...(current?.isUrlHeld && !request.url && { isUrlHeld: true }),
+    ...(current?.isHeartbeatHeld &&
+      request.heartbeatUrl === undefined && { isHeartbeatHeld: true }),
     kind,
     after: toDuration(delayMs),
     name,

@@ -17,6 +17,7 @@ import { divergedDataProblems } from "./diverged-data.ts";
 import { ejectionProblems } from "./ejection-problems.ts";
 import { electionProblems } from "./election-problems.ts";
 import { expiryProblems } from "./expiries.ts";
+import { holdProblems } from "./hold-problems.ts";
 import { idleScheduleProblems } from "./idle-schedules.ts";
 import { imageProblems } from "./image-problems.ts";
 import { killProblems } from "./kill-problems.ts";
@@ -89,6 +90,7 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
   yield* expiryProblems(view, agreedMs);
   for (const volume of [...view.all("volume")]) yield volumeBackupProblems(view, volume, agreedMs);
   yield* idleScheduleProblems(view);
+  yield holdProblems(view);
   yield swarmBackupProblems(view, agreedMs);
   yield repositoryProblems(view);
   yield imageProblems(view);

@@ -53,6 +53,7 @@ export const problemKinds = [
   "disk-filling",
   "ejected-replica",
   "open-path",
+  "held",
 ] as const;
 
 export type ProblemKind = (typeof problemKinds)[number];

@@ -24,7 +24,7 @@ const state: State = {
     aCluster({
       rootCa: new CaFixture(0).cluster().rootCa,
       repository: { id: "r", spec: { location: "/backups" }, status: {} },
-      webhook: { url: "https://alerts.test" },
+      webhook: { url: "https://alerts.test", isUrlHeld: true },
     }),
   ],
   node: [aHolder(1), aHolder(2, []), aHost(3, {}, down)],
@@ -133,6 +133,7 @@ const rows: { readonly [Method in keyof ControlApi]?: readonly Call[] } = {
   setSilence: [(api) => api.setSilence({ name: "host3", duration: { seconds: 60 } })],
   setWebhook: [(api) => api.setWebhook({ url: "https://other.test" })],
   unsetWebhook: [(api) => api.unsetWebhook({})],
+  resumeSwarm: [(api) => api.resumeSwarm({})],
   createRelease: [createRelease],
   cancelRelease: [createRelease, (api) => api.cancelRelease({ stack: "shop", user: "ann" })],
   removeReleases: [createRelease, (api) => api.removeReleases({ stack: "shop" })],

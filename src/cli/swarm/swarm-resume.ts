@@ -1,0 +1,15 @@
+import type { Command } from "commander";
+import { heldText } from "../../api/wire/swarm-resume.ts";
+import type { OpenSession } from "../session.ts";
+
+/** Adds `skep swarm resume`. */
+export function addResumeCommand(swarm: Command, open: OpenSession): void {
+  swarm
+    .command("resume")
+    .description("Release the jobs and alerts that a restored swarm holds")
+    .action(async () => {
+      const session = open();
+      const released = heldText(await session.client.swarm.resume());
+      session.print(released ? `Released ${released}.` : "The swarm holds no jobs or alerts.");
+    });
+}
