@@ -25,6 +25,8 @@ export interface ClusterVolumeJson {
   StaleCopies: StaleCopyJson[];
   /** The point in time that the last successful backup captured. */
   LastBackup?: string;
+  /** The leader cannot open the repository, so `LastBackup` is what it last knew. */
+  RepositoryUnavailable?: true;
   /** When `volume verify` last succeeded. */
   LastVerified?: string;
   /** Why the last backup failed. */

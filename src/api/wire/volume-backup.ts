@@ -15,6 +15,8 @@ export interface VolumeBackupJson {
   Late?: true;
   /** Extended retention, set on the last backup before the volume was replaced or shrank drastically. */
   KeptUntil?: string;
+  /** What a restore cannot keep. A `FileSystem` of "" stands for all. */
+  RestoreLimits?: { FileSystem: string; Reason: string }[];
 }
 
 /** The response of GET /swarm/volumes/{name}/backup. */

@@ -10,6 +10,9 @@ const sysList = libc.func("long llistxattr(const char *path, void *list, size_t 
 const sysGet = libc.func(
   "long lgetxattr(const char *path, const char *name, void *value, size_t size)",
 );
+const sysSet = libc.func(
+  "int lsetxattr(const char *path, const char *name, const void *value, size_t size, int flags)",
+);
 const sysRemove = libc.func("int lremovexattr(const char *path, const char *name)");
 
 /** Linux limits both the list of names and each value to 64 KiB. */
@@ -29,6 +32,11 @@ export function getXattr(path: string | Buffer, name: string): Buffer {
     sysGet(cString(path), cString(Buffer.from(name, "latin1")), buffer, size),
   );
   return value ?? Buffer.alloc(0);
+}
+
+/** Returns false instead of throwing. */
+export function trySetXattr(path: string | Buffer, name: string, value: Buffer): boolean {
+  return sysSet(cString(path), cString(Buffer.from(name, "latin1")), value, value.length, 0) === 0;
 }
 
 /** Does nothing if the file lacks the attribute. */

@@ -171,6 +171,19 @@ export function failedFor(error: unknown, ...reasons: Reason[]): error is Cluste
   return isClusterError(error) && reasons.some((reason) => reason === error.details["restic"]);
 }
 
+/** Whether restic could not open the repository, which says nothing about its backups. */
+export function isUnavailable(error: unknown): error is ClusterError {
+  return failedFor(
+    error,
+    "unreachable",
+    "missing",
+    "other-repository",
+    "password",
+    "host-key",
+    "denied",
+  );
+}
+
 // Strips user-controlled paths before matching, so that a file named "wrong password.txt" is not mistaken for an error.
 function withoutPaths(line: string, location: string): string {
   const path = location.replace(/^[^/]*(\/\/[^/]*)?/, ""); // without the scheme and host

@@ -26,9 +26,12 @@ export class Maintenance {
 
   /** Much cheaper than reading the snapshots. Does not verify the repository id. */
   async snapshotIds(access: ResticAccess, { signal }: CallOptions): Promise<string[]> {
-    return parseIds(
+    const ids = parseIds(
       await this.#runner.runShort(access, ["list", "snapshots", "--no-lock"], signal),
     );
+    // restic also lists nothing if a share is unmounted after it has opened the repository.
+    if (ids.length === 0) await this.#runner.identify(access, signal);
+    return ids;
   }
 
   /** Removes snapshots from restic's cache. restic 0.14 caches a corrupt file, and never reads the repaired one. */

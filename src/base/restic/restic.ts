@@ -222,8 +222,8 @@ export class Restic {
       return { args, onOutput, shouldStop };
     };
     await this.#read(access, command, call).catch((error: unknown) => {
-      if (!request.onXattrError || !errors.areAllAboutXattrs) throw error;
-      request.onXattrError(errors.first);
+      if (!request.onMetadataError || !errors.areAllAboutMetadata) throw error;
+      request.onMetadataError(errors.first);
     });
   }
 

@@ -8,8 +8,8 @@ export interface RestoreRequest {
   readonly onProgress?: OnProgress;
   /** Extended attributes that restic neither sets nor removes. Versions before 0.18 ignore this. */
   readonly excludedXattrs?: readonly string[];
-  /** If given, it is told of extended attributes that could not be set, and these alone do not fail the restore. */
-  readonly onXattrError?: (text: string) => void;
+  /** If given, it is told of attributes and symbolic links that could not be set, and these alone do not fail the restore. */
+  readonly onMetadataError?: (text: string) => void;
 }
 
 /** The arguments of `restic restore` for restic 0.`minorVersion`. */
@@ -25,24 +25,25 @@ export function restoreArguments(request: RestoreRequest, minorVersion: number):
 
 /** Reads the stderr of a restore. restic continues after an error in one file, and prints their number at the end. */
 export class RestoreErrors {
-  /** The first error about an extended attribute, as "PATH NAME: REASON". */
+  /** The first error about metadata, as "PATH NAME: REASON" or "TARGET PATH: REASON". */
   first = "";
-  #xattrCount = 0;
+  #metadataCount = 0;
   #totalCount: number | undefined;
 
-  get areAllAboutXattrs(): boolean {
-    return this.#xattrCount === this.#totalCount;
+  get areAllAboutMetadata(): boolean {
+    return this.#metadataCount === this.#totalCount;
   }
 
   add(line: string): void {
     // From 0.17 on, the lines may be JSON.
-    const text = /(?:"message":"|: )xattr\.L?(?:Set|Remove) (.*?)(?:"\},"during".*)?$/.exec(
-      line,
-    )?.[1];
+    const text =
+      /(?:"message":"|: )(?:xattr\.L?(?:Set|Remove)|symlink(?= .*: file name too long)) (.*?)(?:"\},"during".*)?$/.exec(
+        line,
+      )?.[1];
     const total = /(?:^|"message":")Fatal: There were (\d+) errors/.exec(line)?.[1];
     if (text !== undefined) {
       this.first ||= text;
-      this.#xattrCount += 1;
+      this.#metadataCount += 1;
     } else if (total !== undefined) this.#totalCount = Number(total);
   }
 }

@@ -62,7 +62,7 @@ export async function takeOverFromNode(
   );
   const newNodeVolumes = await listVolumes(session, { node: [node.ID] });
   for (const volume of volumes) {
-    const { ID, NodeID, Policy, LastBackup, StaleCopies } = volume;
+    const { ID, NodeID, Policy, LastBackup, RepositoryUnavailable, StaleCopies } = volume;
     // The data may have survived the reinstall. For a volume that the cluster does not track, only the size tells.
     const isStillThere = newNodeVolumes.some(
       (candidate) =>
@@ -72,9 +72,12 @@ export async function takeOverFromNode(
     if (Policy === "local")
       session.warn(`volume ${ID} had data of its own on ${name}, which is gone`);
     if (!isTracked(volume)) continue;
+    const noBackup = RepositoryUnavailable
+      ? "Its backups are unknown, because the repository cannot be reached."
+      : "It has no known backup.";
     const remedies = [
       LastBackup === undefined
-        ? "It has no known backup."
+        ? noBackup
         : `"skep volume restore ${ID}" brings back the backup of ${LastBackup}.`,
       ...StaleCopies.filter((copy) => copy.NodeID !== oldNode.ID).map(
         ({ Hostname, Since }) => `"skep volume use ${ID} ${Hostname}" takes the copy of ${Since}.`,

@@ -6,6 +6,7 @@ import { escapeControl } from "../text/escape-control.ts";
 import { checkFormat } from "../text/list.ts";
 import { timeText } from "./back-up-volume.ts";
 import { printEvenIfIncomplete } from "./incomplete-listing.ts";
+import { restoreLimitNotes } from "./restore-limits.ts";
 import { verifyNotes } from "./verify-volume.ts";
 import { backupProgressText } from "./volume-texts.ts";
 
@@ -55,6 +56,7 @@ async function printBackups(
       `backup ${shortBackupId(ID)} is used only by its ID: node ${Hostname} completed it while it was cut off, and volume ${Volume} continued without it`,
     );
   }
+  notes.push(...restoreLimitNotes(backups));
   const rows = backups
     .sort((a, b) => a.Volume.localeCompare(b.Volume, "en", { numeric: true }))
     .map(({ ID, Volume, Time, Size, Hostname, Foreign }) => [

@@ -50,8 +50,11 @@ export function backupProgressText(running: BackupStatusJson["Running"]): string
 }
 
 /** The age of the last backup, and whether a later one has failed; "" without either. */
-export function backupText({ LastBackup, BackupError }: ClusterVolumeJson, nowMs: number): string {
+export function backupText(volume: ClusterVolumeJson, nowMs: number): string {
+  const { LastBackup, BackupError, RepositoryUnavailable } = volume;
   const age = LastBackup && formatAge(nowMs - parseTime(LastBackup));
+  if (RepositoryUnavailable)
+    return `repository unreachable${age ? ` (last good: ${age.toLowerCase()})` : ""}`;
   if (BackupError === undefined) return age ?? "";
   return age ? `failed (last good: ${age.toLowerCase()})` : "failed";
 }

@@ -3,6 +3,7 @@ import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import type { VolumeBackupJson } from "../../api/wire/volume-backup.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
+import { restoreLimitNotes } from "../../cli/volumes/restore-limits.ts";
 import { backupProgressText } from "../../cli/volumes/volume-texts.ts";
 import { hasReason } from "../../client/routes/api-error.ts";
 import { api } from "../api/daemon.ts";
@@ -96,6 +97,11 @@ function BackupList({ name, onChange, revision }: Props & { readonly revision: s
     <>
       <LoadError of={loaded} />
       {loaded.value?.warning && <p class="notice busy">{loaded.value.warning}</p>}
+      {restoreLimitNotes(loaded.value?.backups ?? []).map((note) => (
+        <p key={note} class="notice busy">
+          {note}
+        </p>
+      ))}
       {rows.length > 0 && (
         <Table label="Backups" rows={rows} keyOf={({ ID }) => ID} columns={columns} />
       )}

@@ -3,8 +3,10 @@ import type { ResticAccess } from "../../base/restic/access.ts";
 import type { Snapshot } from "../../base/restic/output.ts";
 import type { AbandonedBackup } from "../../gen/skep/AbandonedBackup.ts";
 import type { KeptHostname } from "../../gen/skep/KeptHostname.ts";
+import type { RestoreLimit } from "../../gen/skep/RestoreLimit.ts";
 import { holdsAmong } from "./holds.ts";
 import { isLateAmong } from "./late-backups.ts";
+import { limitTagName, parseLimitTags } from "./restore-limits.ts";
 import { parseHostnameTags } from "./saved-hostnames.ts";
 import { isReceipt, orderOf, pairsOf, receiptTag, tagOf, tagsOf } from "./snapshot-tags.ts";
 
@@ -42,6 +44,8 @@ export interface VolumeBackup extends BackupReceipt {
   readonly manifestId?: string;
   /** The hostnames of the tasks that wrote the data, if they keep theirs. */
   readonly writers?: readonly KeptHostname[];
+  /** What a restore cannot keep. */
+  readonly limits?: readonly RestoreLimit[];
 }
 
 /** The metadata in the tags of a receipt. */
@@ -112,6 +116,7 @@ export function backupsAmong(
     const { id, timeMs, host } = data;
     const volumeId = tagOf(data, "volume");
     const writers = parseHostnameTags(tagsOf(receipt, "hostname"));
+    const limits = parseLimitTags(tagsOf(receipt, limitTagName));
     const isInherited =
       hosts.earlierHosts.includes(host) &&
       orderOf(data) <= (firstOwnOrders.get(volumeId) ?? Infinity);
@@ -132,6 +137,7 @@ export function backupsAmong(
       diskBytes: Number(tagOf(receipt, "disk")) || 0,
       ...(receipt.tags.includes(manifestTag) && { manifestId: receipt.id }),
       ...(writers.length > 0 && { writers }),
+      ...(limits.length > 0 && { limits }),
     };
   });
 }

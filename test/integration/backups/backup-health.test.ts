@@ -85,7 +85,10 @@ describe("a repository that loses data", function () {
     await plainRestic(shop.repository, shop.passwordFile, "init");
     assert.equal((await repository("check")).exitCode, 1);
     await shop.untilStatus(/is gone or was replaced.*repository set/s);
-    assert.doesNotMatch(await shop.run("volume ls --cluster --format={{.LastBackup}}"), /ago/);
+    assert.match(
+      await shop.run("volume ls --cluster --format={{.LastBackup}}"),
+      /^repository unreachable .*ago/,
+    );
     await shop.run("swarm repository set");
     await until("a backup", 240_000, async () => (await shop.backups()).length > 0, 2_000);
     await shop.untilStatus(fine);

@@ -51,11 +51,9 @@ export function repositoryJson({
   images,
   volumes,
 }: RepositoryData): RepositoryJson {
-  // The last backup is not shown if the repository is gone from its location.
-  const lastBackup =
-    status?.backupAt && !status.isGone
-      ? { Snapshot: status.snapshotId, Time: timestampJson(status.backupAt) }
-      : undefined;
+  const lastBackup = status?.backupAt
+    ? { Snapshot: status.snapshotId, Time: timestampJson(status.backupAt) }
+    : undefined;
   return {
     ID: id,
     Spec: {

@@ -23,6 +23,12 @@ export function volumeBackupJson(backup: VolumeBackup): VolumeBackupJson {
     Foreign: backup.isForeign,
     ...(backup.isLate && { Late: true }),
     ...(backup.heldUntilMs ? { KeptUntil: millisJson(backup.heldUntilMs) } : {}),
+    ...defined({
+      RestoreLimits: backup.limits?.map(({ fileSystem, reason }) => ({
+        FileSystem: fileSystem,
+        Reason: reason,
+      })),
+    }),
   };
 }
 

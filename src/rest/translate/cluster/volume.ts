@@ -45,6 +45,7 @@ export function clusterVolumeJson(volume: VolumeInfo): ClusterVolumeJson {
         ? { TransferID: failure.transferId, Reason: failure.reason, At: timestampJson(failure.at) }
         : undefined,
       LastBackup: backups?.lastAt ? timestampJson(backups.lastAt) : undefined,
+      RepositoryUnavailable: volume.isRepositoryUnavailable || undefined,
       LastVerified: backups?.verification?.verifiedAt
         ? timestampJson(backups.verification.verifiedAt)
         : undefined,

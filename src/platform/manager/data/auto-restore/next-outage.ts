@@ -11,6 +11,8 @@ const checkEveryMs = 10_000;
 const dueToleranceMs = 2_000;
 /** Exponential backoff, once an attempt has failed on a node that was tried before. */
 const retries = { initialMs: 15_000, maxMs: 3_600_000 };
+/** An attempt that cannot open the repository costs little, and the service is down until one can. */
+const repositoryRetries = { ...retries, maxMs: 60_000 };
 
 /** What the leader knows about a host after one round of probes. Times are of the cluster clock. */
 export interface HostObservation {
@@ -131,7 +133,8 @@ function quorumDowntime(
 
 function retryAtMs({ failure }: Pick<Volume, "failure">, triedNodeIds: readonly string[]): number {
   const repeats = triedNodeIds.length - new Set(triedNodeIds).size;
-  return timestampMs(failure?.at) + (repeats > 0 ? backoffMs(retries, repeats) : 0);
+  const backoff = failure?.attempts?.isRepositoryUnavailable ? repositoryRetries : retries;
+  return timestampMs(failure?.at) + (repeats > 0 ? backoffMs(backoff, repeats) : 0);
 }
 
 function isCurrent(stored: HostOutage, next: HostOutage, nowMs: number): boolean {

@@ -11,6 +11,7 @@ import { timestampMs, toTimestamp } from "../../../../model/time.ts";
 import { copiesOn, hostnameOf, inventoryOf, isDown } from "../../../../model/volumes/copies.ts";
 import { nodeRefusal } from "../../../../scheduler/reservations/node-refusal.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { attemptsAfter } from "../auto-restore/attempts.ts";
 import { capabilityBlocker, sourceBlocker, targetBlocker } from "./blockers.ts";
 import { cloneSourceBlocker } from "./clone-source.ts";
 import { evictableTasksOn, foreignTasksOn } from "./foreign-users.ts";
@@ -36,9 +37,9 @@ export function advanceTransfer(
   nowMs: number,
 ): GroupPlan {
   const node = view.get("node", transfer.toNodeId);
-  const isDataLoss = volumes.some((volume) => transferReportOf(volume, node)?.isDataLoss);
+  const reports = volumes.map((volume) => transferReportOf(volume, node));
   const cancel = (reason: string): GroupPlan => ({
-    volumes: volumes.map((volume) => withTransferCancelled(volume, reason, nowMs, { isDataLoss })),
+    volumes: volumes.map((volume) => withTransferCancelled(volume, reason, nowMs, reports)),
   });
   if (node === undefined) return cancel("its target was removed from the swarm");
   const group = placementGroupOf(view, volumes[0]);
@@ -93,11 +94,12 @@ export function withTransferCancelled(
   volume: Volume,
   reason: string,
   nowMs: number,
-  { isDataLoss = false } = {},
+  reports: readonly (TransferReport | undefined)[] = [],
 ): Volume {
   const { transfer, failure: before } = volume;
   if (transfer === null) return volume;
   const isRepeated = before !== null && nowMs - timestampMs(before.at) < failuresForgottenMs;
+  const isDataLoss = reports.some((report) => report?.isDataLoss);
   const failure = {
     transferId: transfer.id,
     reason,
@@ -105,6 +107,7 @@ export function withTransferCancelled(
     toNodeId: transfer.toNodeId,
     count: isRepeated && !transfer.isRequested ? before.count + 1 : 1,
     ...(isDataLoss && !transfer.isRequested && { isDataLoss }),
+    ...(transfer.automatic && { attempts: attemptsAfter(volume, reports) }),
   };
   // TRANSFER_USE switches to an existing copy, which must survive. Other kinds leave a partial copy behind.
   const discarded = transfer.kind === "TRANSFER_USE" ? [] : [transfer.copyId];
@@ -188,6 +191,7 @@ function withHomeSwitched(view: StoreView, volume: Volume, node: Node, nowMs: nu
   if (transfer === null) return volume;
   const { copyId, kind, backupAt, automatic } = transfer;
   const at = toTimestamp(nowMs);
+  const metadataLoss = transferReportOf(volume, node)?.metadataLoss;
   // A move preserves the identity of the data. Every other kind of transfer replaces the data.
   const dataId = kind === "TRANSFER_MOVE" && home ? (home.dataId ?? home.copyId) : transfer.id;
   // The old copy's node may have been found to be down only after the transfer began.
@@ -195,11 +199,11 @@ function withHomeSwitched(view: StoreView, volume: Volume, node: Node, nowMs: nu
   const failover = wasUnusable && {
     failoverKind: kind,
     ...(backupAt && { backupAt }),
-    ...(automatic && { automatic }),
+    ...(automatic && { automatic: { ...automatic, ...(metadataLoss && { metadataLoss }) } }),
   };
   const details = { at, expires: kind === "TRANSFER_MOVE", ...failover };
   // Equality with the backup proves nothing if the restore may have lost a part of it.
-  const isComparable = wasUnusable && backupAt && !transfer.allowsMetadataLoss;
+  const isComparable = wasUnusable && backupAt && !transfer.allowsMetadataLoss && !metadataLoss;
   const { id, snapshotId } = transfer;
   const comparison = {
     id,

@@ -13,6 +13,7 @@ import { isNoopVolumeCommand, noopVolumeCommand } from "../../../../model/volume
 import { currentUsersOf, servicesNeeding } from "../../../../model/volumes/tracking.ts";
 import type { StoreEvent } from "../../../../store/objects.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { acceptsMetadataLoss } from "../auto-restore/attempts.ts";
 import { backupCommandFor } from "./backup-command.ts";
 import { evictableTasksOn } from "./foreign-users.ts";
 import { isComparisonPending } from "./newer-writes.ts";
@@ -121,7 +122,7 @@ function receiveCommand(view: StoreView, volume: Volume): ReceiveOrder | null {
     fromAddress: inventoryOf(view.get("node", fromNodeId))?.address ?? "",
     snapshotId: transfer.snapshotId,
     ...(transfer.kind === "TRANSFER_RESTORE" &&
-      !transfer.allowsMetadataLoss && { requiresMetadata: true }),
+      !acceptsMetadataLoss(view.all("node"), volume) && { requiresMetadata: true }),
     images: containers.map(({ image, registryAuth }) => ({ reference: image, registryAuth })),
   };
 }

@@ -5,6 +5,7 @@ import type { Volume } from "../../../../gen/skep/Volume.ts";
 import type { VolumeCopy } from "../../../../gen/skep/VolumeCopy.ts";
 import type { VolumeInfo } from "../../../../gen/skep/VolumeInfo.ts";
 import { isLive } from "../../../../manager/orchestrator/task-queries.ts";
+import { isRepositoryUnavailable } from "../../../../model/backups/repository-state.ts";
 import { databasesOf } from "../../../../model/host-paths/database-storage.ts";
 import { removedServicesByFile } from "../../../../model/managed/records.ts";
 import { volumePolicyOf } from "../../../../model/mounts/volume-policy.ts";
@@ -165,6 +166,7 @@ function recordedInfo(view: StoreView, volume: Volume, copies: readonly CopyOnNo
     failure,
     otherCopies: others.map((located) => otherCopyOf(located, volume)),
     backups,
+    ...(isRepositoryUnavailable(view.cluster()) && { isRepositoryUnavailable: true }),
   };
 }
 

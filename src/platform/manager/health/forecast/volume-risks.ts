@@ -7,6 +7,8 @@ import type { Volume } from "../../../../gen/skep/Volume.ts";
 import type { VolumeCopy } from "../../../../gen/skep/VolumeCopy.ts";
 import type { VolumeRisk } from "../../../../gen/skep/VolumeRisk.ts";
 import { isLive } from "../../../../manager/orchestrator/task-queries.ts";
+import { backupDoubtOf } from "../../../../model/backups/repository-state.ts";
+import { unavoidableLossOf } from "../../../../model/backups/restore-limits.ts";
 import { databaseHostPathsOf, databasesOf } from "../../../../model/host-paths/database-storage.ts";
 import { pathKindOn } from "../../../../model/host-paths/path-reports.ts";
 import { volumePolicyOf } from "../../../../model/mounts/volume-policy.ts";
@@ -18,6 +20,7 @@ import type { StoreView } from "../../../../store/store-view.ts";
 import { backupBlocker } from "../../data/backups/backup-blocker.ts";
 import { backupPolicyOf } from "../../data/volumes/backup-policy.ts";
 import { drainBlocker } from "../../data/volumes/plan-move.ts";
+import { limitRemedy } from "../problems/metadata-losses.ts";
 import type { RestoreForecast, RestoreForecasts } from "./restore-risks.ts";
 
 /**
@@ -37,10 +40,7 @@ export function* volumeRisks(
   const volumes: VolumeRisk[] = [];
   for (const volume of homed) {
     const backedUpAt = lastBackupOf(view, volume);
-    const databases = databasesOf(volume).join(", ");
-    const backup = backedUpAt
-      ? `its last backup was made ${elapsedInWords(nowMs - timestampMs(backedUpAt)).toLowerCase()} ago`
-      : `it has no backup${databases && `, although it holds the data of database ${databases}`}`;
+    const backup = backupText(view, volume, nowMs);
     const restore = restores?.get(volume.id);
     const risk = {
       text: `volume ${volume.id} is lost, and ${backup}${restoreText(restore)}`,
@@ -96,6 +96,9 @@ function hostPathRisks(view: StoreView, node: Node): VolumeRisk[] {
 /** Suggests the next step towards making the volume survive the loss of its host. */
 export function volumeRemedy(view: StoreView, volume: Volume, restore?: RestoreForecast): string {
   const backUp = `"skep volume backup ${volume.id}"`;
+  if (backupDoubtOf(view.cluster(), volume)) return 'to see why, run "skep swarm repository show"';
+  if (lastBackupOf(view, volume) && unavoidableLossOf(view.all("node"), volume))
+    return limitRemedy(volume.id);
   if (restore && "afterMs" in restore)
     return `no command is needed; ${backUp} makes a newer backup`;
   if (!view.cluster()?.repository)
@@ -106,6 +109,23 @@ export function volumeRemedy(view: StoreView, volume: Volume, restore?: RestoreF
     return `run ${backUp}, and give the volume a schedule, such as the label skep.backup=@daily`;
   if (!lastBackupOf(view, volume) || volume.backups?.error) return `run ${backUp}`;
   return `${backUp} makes a newer backup; after the loss, run "skep volume restore ${volume.id}"`;
+}
+
+function backupText(view: StoreView, volume: Volume, nowMs: number): string {
+  const at = lastBackupOf(view, volume);
+  const doubt = backupDoubtOf(view.cluster(), volume);
+  if (at === null) {
+    const databases = databasesOf(volume).join(", ");
+    return doubt
+      ? `its backups are unknown, because ${doubt}`
+      : `it has no backup${databases && `, although it holds the data of database ${databases}`}`;
+  }
+  const loss = unavoidableLossOf(view.all("node"), volume);
+  return [
+    `its last backup was made ${elapsedInWords(nowMs - timestampMs(at)).toLowerCase()} ago`,
+    doubt && `, but ${doubt}`,
+    loss && `; no other node can restore it exactly: ${loss}`,
+  ].join("");
 }
 
 function restoreText(restore: RestoreForecast | undefined): string {

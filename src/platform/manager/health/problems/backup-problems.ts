@@ -10,6 +10,7 @@ import { backupBlocker } from "../../data/backups/backup-blocker.ts";
 import { backupDueMsOf } from "../../data/backups/plan-backup.ts";
 import { backupPolicyOf } from "../../data/volumes/backup-policy.ts";
 import { escalateIf } from "./levels.ts";
+import { metadataLossProblems } from "./metadata-losses.ts";
 import { problemOf, swarmSubject } from "./problem.ts";
 
 /** A backup is overdue if it has not started this long after its scheduled time. */
@@ -34,7 +35,7 @@ export function volumeBackupProblems(view: StoreView, volume: Volume, nowMs: num
     const text = `old backups of volume ${id} cannot be removed: ${backups.expiry.error}`;
     problems.push(problemOf(subject, "backup", text, "expiry"));
   }
-  return problems;
+  return [...problems, ...metadataLossProblems(view, volume, nowMs)];
 }
 
 /** Reports a backup repository that is missing, damaged, or could not be checked. */

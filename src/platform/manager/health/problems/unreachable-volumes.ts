@@ -2,6 +2,7 @@ import { elapsedInWords } from "../../../../base/elapsed.ts";
 import { utcTimeText } from "../../../../base/utc-time.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
+import { backupDoubtOf } from "../../../../model/backups/repository-state.ts";
 import { isSwitchedOff } from "../../../../model/stopped-service.ts";
 import { timestampMs } from "../../../../model/time.ts";
 import { isDown } from "../../../../model/volumes/copies.ts";
@@ -33,7 +34,7 @@ export function unreachableVolumeProblems(
     const text = [unreachableText(view, volume), ...clauses].join("; ");
     return problemOf(volumeSubject(volume), "volume", text, unreachableTopic);
   };
-  const backup = backupText(volume, agreedMs);
+  const backup = backupText(volume, backupDoubtOf(view.cluster(), volume), agreedMs);
   const outlook = describeOutlook(view, volume);
   if (outlook) {
     const { text, ...course } = outlook;
@@ -57,9 +58,10 @@ export function isReportedUnreachable(view: StoreView, volume: Volume): boolean 
   return usersOf(view, volume).some(({ service }) => isNodeReported || !isSwitchedOff(service));
 }
 
-function backupText({ backups }: Volume, agreedMs: number): string {
-  if (!backups?.lastAt) return "it has no known backup";
+function backupText({ backups }: Volume, doubt: string, agreedMs: number): string {
+  if (!backups?.lastAt)
+    return doubt ? `its backups are unknown, because ${doubt}` : "it has no known backup";
   const atMs = timestampMs(backups.lastAt);
   const age = elapsedInWords(agreedMs - atMs).toLowerCase();
-  return `its last backup is ${age} old, from ${utcTimeText(atMs)}`;
+  return `its last backup is ${age} old, from ${utcTimeText(atMs)}${doubt && `, but ${doubt}`}`;
 }

@@ -6,7 +6,7 @@ import type { Snapshot } from "../../../../base/restic/output.ts";
 import { stagingTag } from "../../../../model/backups/snapshot-tags.ts";
 import type { VolumeFreezer } from "../../../../runtime/freezer/volume-freezer.ts";
 import type { Copies } from "../../../../worker/volumes/copies/copies.ts";
-import type { BackupMember, StagedMember, UploadedMember } from "./backup-job.ts";
+import type { BackupMember, Marker, StagedMember, UploadedMember } from "./backup-job.ts";
 import { eraseBaseline } from "./baseline.ts";
 import { listEarlierSnapshots } from "./earlier-snapshots.ts";
 import { createPointInTimeCopy } from "./point-in-time-copy.ts";
@@ -24,7 +24,7 @@ export interface AttemptDeps {
 
 /** The volumes of a job, as they were saved at `timeMs`. */
 export interface SavedVolumes {
-  readonly members: readonly UploadedMember[];
+  readonly members: readonly (UploadedMember & Marker)[];
   readonly timeMs: number;
 }
 

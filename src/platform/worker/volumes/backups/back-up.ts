@@ -27,7 +27,13 @@ export async function backUp(job: BackupJob, deps: BackUpDeps): Promise<BackupRe
   const results: BackupResult[] = [];
   for (const member of members) {
     const warning = await expire(job, member, deps);
-    results.push({ ...instant, snapshotId: member.snapshotId, warning });
+    const { snapshotId, limits } = member;
+    results.push({
+      ...instant,
+      snapshotId,
+      warning,
+      ...(limits.length > 0 && { limits: { limits } }),
+    });
   }
   return results;
 }

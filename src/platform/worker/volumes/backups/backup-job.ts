@@ -4,6 +4,7 @@ import type { CallOptions } from "../../../../base/restic/runner.ts";
 import type { BackupOrder } from "../../../../gen/skep/BackupOrder.ts";
 import type { BackupPhase } from "../../../../gen/skep/BackupPhase.ts";
 import type { RepositoryAccess } from "../../../../gen/skep/RepositoryAccess.ts";
+import type { RestoreLimit } from "../../../../gen/skep/RestoreLimit.ts";
 import type { Baseline } from "./baseline.ts";
 
 /** Removing snapshots needs an exclusive repository lock. After this timeout, the removal is left to the leader. */
@@ -71,6 +72,12 @@ export interface UploadedMember extends StagedMember {
   readonly snapshotId: string;
   readonly fileBytes: number;
   readonly diskBytes: number;
+}
+
+/** The snapshot that marks a member's backup as complete. */
+export interface Marker {
+  readonly markerId: string;
+  readonly limits: RestoreLimit[];
 }
 
 /** The options of the restic calls of a job. */

@@ -1,3 +1,4 @@
+import { createReadStream } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { runCommand } from "../../../../base/command.ts";
@@ -8,30 +9,35 @@ import {
   receiptTags,
 } from "../../../../model/backups/backup-series.ts";
 import { holdTags } from "../../../../model/backups/holds.ts";
+import { limitTags } from "../../../../model/backups/restore-limits.ts";
 import { orderTag } from "../../../../model/backups/snapshot-tags.ts";
-import { manifestOf } from "../manifest/manifest-thread.ts";
-import { callOptionsOf, type Upload, type UploadedMember } from "./backup-job.ts";
-import { treeTimeoutMs } from "./scratch.ts";
+import { saveManifest } from "../manifest/manifest-thread.ts";
+import { callOptionsOf, type Marker, type Upload, type UploadedMember } from "./backup-job.ts";
+import { foldersIn, treeTimeoutMs } from "./scratch.ts";
 
-/** Uploads the snapshot that marks a member's data as complete and holds its manifest, and returns its id. */
+/** Uploads the snapshot that marks a member's data as complete and holds its manifest. */
 export async function uploadCompletionMarker(
   { volume: { id }, command, folder, fileBytes, diskBytes }: UploadedMember,
   { job, restic, pair, timeMs, earlier }: Upload,
-): Promise<string> {
+): Promise<Marker> {
   const { dataId = "", stack = "", confirmedMs = 0, receipt } = command();
   const companions = job.members.flatMap(({ volume }) => (volume.id === id ? [] : volume.id));
   const sizeBytes = await apparentSize(join(folder, dataEntry));
   const ownSnapshots = earlier.filter(({ host }) => host === job.access.host);
+  const manifest = join(foldersIn(folder).workFolder, "manifest");
+  const limits = await saveManifest(join(folder, dataEntry), manifest, job.signal);
   const tags = [
     ...receiptTags(id, pair, { sizeBytes, diskBytes, companions, hostname: hostname(), stack }),
     ...(receipt?.tags ?? []),
     manifestTag,
+    ...limitTags(limits),
     orderTag(earlier, id, timeMs),
     ...holdTags(ownSnapshots, { volumeId: id, timeMs, dataId, fileBytes }, confirmedMs),
   ];
-  const content = () => manifestOf(join(folder, dataEntry), job.signal);
+  const content = () => createReadStream(manifest);
   const request = { source: { file: receiptFile, content }, tags, timeMs };
-  return (await restic.backup(job.access, request, callOptionsOf(job))).snapshotId;
+  const { snapshotId } = await restic.backup(job.access, request, callOptionsOf(job));
+  return { markerId: snapshotId, limits };
 }
 
 async function apparentSize(folder: string): Promise<number> {

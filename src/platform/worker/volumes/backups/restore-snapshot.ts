@@ -1,10 +1,14 @@
+import { createReadStream, createWriteStream } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
+import { pipeline } from "node:stream/promises";
 import { renameDurably } from "../../../../base/atomic-file.ts";
 import { type Clock, sleep } from "../../../../base/clock.ts";
 import { tryCommand } from "../../../../base/command.ts";
 import { ClusterError, errorMessage, failedPrecondition } from "../../../../base/errors.ts";
 import { removeXattr } from "../../../../base/kernel/xattrs.ts";
+import { isUnavailable } from "../../../../base/restic/failure.ts";
+import { incompleteListingError } from "../../../../base/restic/listing.ts";
 import type { Restic } from "../../../../base/restic/restic.ts";
 import { listSnapshots } from "../../../../base/restic/snapshot-cache.ts";
 import { formatBytes } from "../../../../base/size.ts";
@@ -21,6 +25,7 @@ import { diskUsage } from "../../../../worker/volumes/copies/copy-sizes.ts";
 import { defaultAcl, xfsAclAliases } from "../manifest/attributes.ts";
 import { compareManifests } from "../manifest/compare-manifests.ts";
 import { manifestOf, removeAclAliases } from "../manifest/manifest-thread.ts";
+import { repairFromManifest } from "../manifest/repair.ts";
 import { usableBytesOf } from "../rsync/free-space.ts";
 
 const measureEveryMs = 2_000;
@@ -59,7 +64,7 @@ export interface RestoredBackup extends VolumeBackup {
 
 /**
  * Restores a snapshot into `folder`, without fsync. restic verifies the content of each file, and the metadata is
- * compared with the backup's manifest.
+ * completed from the backup's manifest and compared with it.
  */
 export async function restoreSnapshot(
   request: SnapshotRequest,
@@ -69,8 +74,11 @@ export async function restoreSnapshot(
   const access = command.repository;
   if (!access) throw failedPrecondition("the repository is no longer set");
   // List the snapshots of all volumes, since the backup may be from a different one.
-  const snapshots = seriesOf((await listSnapshots(restic, access, { signal })).readable, "");
-  const backup = chooseBackup(command.id, backupsAmong(snapshots, access), { id: snapshotId });
+  const listing = await listSnapshots(restic, access, { signal });
+  const backups = backupsAmong(seriesOf(listing.readable, ""), access);
+  if (listing.unreadableIds.length > 0 && !backups.some(({ id }) => id.startsWith(snapshotId)))
+    throw incompleteListingError(listing);
+  const backup = chooseBackup(command.id, backups, { id: snapshotId });
   const writesZeros = !(await restic.supportsSparseRestore(access, { signal }));
   const neededBytes = writesZeros ? Math.max(backup.sizeBytes, backup.diskBytes) : backup.diskBytes;
   const hasHoles = neededBytes > backup.diskBytes + holeBytesMin;
@@ -89,32 +97,42 @@ export async function restoreSnapshot(
   );
   // Otherwise every restored file would inherit the default ACL of the node's volumes folder.
   removeXattr(workFolder, defaultAcl);
-  let xattrLoss: string | undefined;
-  const onXattrError = (text: string) => {
-    xattrLoss = `restic cannot set an extended attribute: ${text.replace(`${restored}/`, "").slice(-quoteLengthMax)}`;
+  let resticLoss: string | undefined;
+  const onMetadataError = (text: string) => {
+    resticLoss = `restic cannot restore all metadata: ${text.replace(`${restored}/`, "").slice(-quoteLengthMax)}`;
   };
   // From 0.17 on, restic removes the attributes that a snapshot lacks, which on XFS would take the ACLs with them.
-  const options = { snapshotId, target: workFolder, excludedXattrs: xfsAclAliases, onXattrError };
+  const options = {
+    snapshotId,
+    target: workFolder,
+    excludedXattrs: xfsAclAliases,
+    onMetadataError,
+  };
   await restic.restore(access, options, { signal }).finally(() => ended.abort());
   if (hasHoles) await digHoles(restored);
   await renameDurably(restored, folder);
   await removeAclAliases(folder, signal);
   const manifest =
     backup.manifestId && restic.stream(access, backup.manifestId, receiptFile, { signal });
-  return { ...backup, loss: (manifest && (await findLoss(manifest, request))) || xattrLoss };
+  return { ...backup, loss: manifest ? await repairAndCompare(manifest, request) : resticLoss };
 }
 
-// A manifest that cannot be read must not stand in the way of the data, so that counts as a loss that users can accept.
-async function findLoss(
-  original: AsyncIterable<Buffer>,
+// Returns the loss. A damaged manifest must not stand in the way of the data, so that is a loss that users can accept.
+async function repairAndCompare(
+  manifest: AsyncIterable<Buffer>,
   { folder, workFolder, signal }: SnapshotRequest,
 ): Promise<string | undefined> {
+  const file = join(workFolder, "manifest");
+  const read = () => createReadStream(file, { signal });
   try {
+    await pipeline(manifest, createWriteStream(file, { flags: "wx" }));
+    await repairFromManifest(folder, read());
     const copy = manifestOf(folder, signal);
-    const difference = await compareManifests({ original, copy, workFolder, signal });
+    const difference = await compareManifests({ original: read(), copy, workFolder, signal });
     return difference && `the restored files differ from the backup: ${difference}`;
   } catch (error) {
     signal.throwIfAborted();
+    if (isUnavailable(error)) throw error;
     return `the restored files cannot be compared with the backup: ${errorMessage(error).slice(0, quoteLengthMax)}`;
   }
 }

@@ -7,6 +7,7 @@ import { orderTag } from "../../../../model/backups/snapshot-tags.ts";
 import {
   callOptionsOf,
   forgetWaitMs,
+  type Marker,
   type StagedMember,
   type Upload,
   type UploadedMember,
@@ -21,7 +22,7 @@ import { FullBackupNeeded } from "./scratch.ts";
 export async function uploadCopies(
   members: readonly StagedMember[],
   upload: Upload,
-): Promise<(UploadedMember & { readonly markerId: string })[]> {
+): Promise<(UploadedMember & Marker)[]> {
   const { job, restic } = upload;
   const uploaded: UploadedMember[] = [];
   for (const member of members) {
@@ -41,7 +42,7 @@ export async function uploadCopies(
   }
   const complete = [];
   for (const member of uploaded) {
-    complete.push({ ...member, markerId: await uploadCompletionMarker(member, upload) });
+    complete.push({ ...member, ...(await uploadCompletionMarker(member, upload)) });
   }
   return complete;
 }

@@ -14,6 +14,7 @@ import type { Copies } from "../../../../worker/volumes/copies/copies.ts";
 import { isActiveOrExternal } from "../../../../worker/volumes/copies/copy.ts";
 import { CopySizes } from "../../../../worker/volumes/copies/copy-sizes.ts";
 import type { Volumes } from "../../../../worker/volumes/volumes.ts";
+import { type FileSystem, fileSystemOfType } from "../manifest/attributes.ts";
 import { usableBytesOf } from "../rsync/free-space.ts";
 import { CopyReconciler } from "./copy-reconciler.ts";
 import { Generations, isOutdatedBy } from "./generations.ts";
@@ -48,6 +49,7 @@ export class VolumeAgent {
   #commandsByName = new Map<string, VolumeOrder[]>();
   #inventory: VolumeInventory | null = null;
   #freeBytes = 0;
+  #fileSystem: FileSystem | undefined;
   #hasWarned = false;
   #isUpdateDue = false;
   #scans: Promise<void> = Promise.resolve();
@@ -173,6 +175,7 @@ export class VolumeAgent {
     await this.#generations.advance();
     await this.copies.disk.runIfHealthy(() => this.#deps.volumes.homes.flush()).catch(() => {});
     const space = await statfs(this.copies.root).catch(() => undefined);
+    if (space) this.#fileSystem = fileSystemOfType(space.type);
     if (space) this.#freeBytes = nextFreeBytes(this.#freeBytes, Math.max(0, usableBytesOf(space)));
     let mounted: Set<string> | undefined;
     this.sizes.measureDue(this.copies.all(), {
@@ -198,6 +201,7 @@ export class VolumeAgent {
       removedCopyIds: [...this.copies.removedIds],
       hostPaths: this.hostPaths.results,
       freeBytes: this.#freeBytes,
+      ...defined({ fileSystem: this.#fileSystem }),
       address: reports.find(({ address }) => address)?.address ?? "",
       missingPrograms: [...new Set(reports.flatMap((report) => report.missingPrograms ?? []))],
       transfers: reports.flatMap((report) => report.transfers ?? []),

@@ -3,6 +3,9 @@ import { attributeTitle } from "./attributes.ts";
 // A manifest has one line for each file of a volume, in depth-first order with sorted names: an `Entry` as JSON, a tab,
 // and "DEVICE:INODE" if the file may have further names. It is Latin-1, which preserves every byte of a name. Backups
 // store it and nodes exchange it, so another format needs another tag and another SendStep.
+//
+// In a backup, the inode may be followed by a space and the values of the attributes that restic can lose. They are the
+// same for all names of an inode, so a reader may take them for a part of it.
 
 /** The metadata of one file. */
 export type Entry = readonly [
@@ -25,14 +28,32 @@ const deviceTypes = [0o020000, 0o060000];
 /** Longer names are shown by their end. */
 const shownLengthMax = 100;
 
-export function formatLine(entry: Entry, inode: string): string {
-  return `${JSON.stringify(entry)}\t${inode}\n`;
+/** A line holds no values if they are larger than this together. */
+export const valuesBytesMax = 1024 * 1024;
+
+/** A line with `values` needs an inode. */
+export function formatLine(
+  entry: Entry,
+  inode: string,
+  values: readonly (readonly [name: string, value: Buffer])[] = [],
+): string {
+  const encoded = values.map(([name, value]) => [name, value.toString("base64")]);
+  const suffix = encoded.length > 0 ? ` ${JSON.stringify(encoded)}` : "";
+  return `${JSON.stringify(entry)}\t${inode}${suffix}\n`;
+}
+
+/** The values of attributes in a line, by their names. */
+export function valuesOf(line: string): Map<string, Buffer> {
+  const space = line.indexOf(" ", line.lastIndexOf("\t"));
+  const encoded = space < 0 ? [] : (JSON.parse(line.slice(space)) as [string, string][]);
+  return new Map(encoded.map(([name, value]) => [name, Buffer.from(value, "base64")]));
 }
 
 /** Splits a line into the entry's JSON and its inode. Equal entries have the same JSON. */
 export function splitLine(line: string): [json: string, inode: string] {
   const tab = line.lastIndexOf("\t");
-  return [line.slice(0, tab), line.slice(tab + 1)];
+  const space = line.indexOf(" ", tab);
+  return [line.slice(0, tab), line.slice(tab + 1, space < 0 ? undefined : space)];
 }
 
 /** Whether the entry is a symbolic link or a device, which behaves the same whether or not its names share an inode. */

@@ -1,6 +1,9 @@
+import { createWriteStream } from "node:fs";
 import { extname } from "node:path";
+import { pipeline } from "node:stream/promises";
 import { CallThread } from "../../../../base/async/call-thread.ts";
 import { untilAborted } from "../../../../base/async/deadline.ts";
+import type { RestoreLimit } from "../../../../gen/skep/RestoreLimit.ts";
 import { fileSystemOf } from "./attributes.ts";
 import type { ManifestThreadMethods } from "./manifest-thread-main.ts";
 
@@ -11,36 +14,67 @@ const idleMs = 2 ** 31 - 1;
 /** Enough for a folder with some ten million names. The walk of a larger one fails. */
 const heapMegabytes = 1024;
 
+type Thread = CallThread<ManifestThreadMethods>;
+
 /** Streams the manifest of a folder that nothing writes to. */
 export async function* manifestOf(folder: string, signal: AbortSignal): AsyncGenerator<Buffer> {
-  for await (const text of walk("describe", folder, signal)) yield Buffer.from(text, "latin1");
+  const thread = newThread();
+  try {
+    yield* batches(() => thread.call("describe", folder), signal);
+  } finally {
+    close(thread);
+  }
+}
+
+/** Writes the manifest for a backup of the folder to `file`, and returns what a restore cannot keep. */
+export async function saveManifest(
+  folder: string,
+  file: string,
+  signal: AbortSignal,
+): Promise<RestoreLimit[]> {
+  const source = await fileSystemOf(folder);
+  const thread = newThread();
+  try {
+    const next = () => thread.call("describeForBackup", { folder, source });
+    await pipeline(batches(next, signal), createWriteStream(file));
+    return await untilAborted(thread.call("limits", undefined), signal);
+  } finally {
+    close(thread);
+  }
 }
 
 /** Removes XFS's aliases of ACLs from a copy on another file system. */
 export async function removeAclAliases(folder: string, signal: AbortSignal): Promise<void> {
   if ((await fileSystemOf(folder)) === "xfs") return;
-  for await (const _ of walk("removeAclAliases", folder, signal));
+  const thread = newThread();
+  try {
+    for await (const _ of batches(() => thread.call("removeAclAliases", folder), signal));
+  } finally {
+    close(thread);
+  }
 }
 
-async function* walk(
-  method: Exclude<keyof ManifestThreadMethods, "close">,
-  folder: string,
+function newThread(): Thread {
+  return new CallThread(program, idleMs, heapMegabytes);
+}
+
+async function* batches(
+  nextBatch: () => Promise<string | undefined>,
   signal: AbortSignal,
-): AsyncGenerator<string> {
+): AsyncGenerator<Buffer> {
   signal.throwIfAborted();
-  const thread = new CallThread<ManifestThreadMethods>(program, idleMs, heapMegabytes);
-  try {
-    for (let next = thread.call(method, folder); ;) {
-      const text = await untilAborted(next, signal);
-      if (text === undefined) return;
-      // The thread prepares the next batch while this one is consumed.
-      next = thread.call(method, folder);
-      next.catch(() => {});
-      yield text;
-    }
-  } finally {
-    // Not awaited, since the thread may be blocked by its disk.
-    const end = () => thread.cancel();
-    thread.call("close", undefined).then(end, end);
+  for (let next = nextBatch(); ;) {
+    const text = await untilAborted(next, signal);
+    if (text === undefined) return;
+    // The thread prepares the next batch while this one is consumed.
+    next = nextBatch();
+    next.catch(() => {});
+    yield Buffer.from(text, "latin1");
   }
+}
+
+// Not awaited, since the thread may be blocked by its disk.
+function close(thread: Thread): void {
+  const end = () => thread.cancel();
+  thread.call("close", undefined).then(end, end);
 }

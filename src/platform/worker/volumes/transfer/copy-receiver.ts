@@ -2,6 +2,7 @@ import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { ClusterError, errorMessage, isClusterError } from "../../../../base/errors.ts";
+import { isUnavailable } from "../../../../base/restic/failure.ts";
 import type { ReceiveOrder } from "../../../../gen/skep/ReceiveOrder.ts";
 import type { TransferReport } from "../../../../gen/skep/TransferReport.ts";
 import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
@@ -104,7 +105,8 @@ export class CopyReceiver {
     if (kind === "TRANSFER_MOVE") {
       await receiveMove(incoming, () => this.#markDone(incoming.signal), this.#deps);
     } else if (kind === "TRANSFER_RESTORE") {
-      await receiveSnapshot(incoming, this.#deps);
+      const loss = await receiveSnapshot(incoming, this.#deps);
+      if (loss) this.#report = { ...this.#report, metadataLoss: loss.slice(0, failureLengthMax) };
     } else if (kind === "TRANSFER_CLONE") {
       await receiveClone(incoming, this.#deps);
     } else if (kind !== "TRANSFER_EMPTY") {
@@ -134,7 +136,17 @@ export class CopyReceiver {
     const isDataLoss = isClusterError(error, "DATA_LOSS");
     const isFull = !isDataLoss && /no space left|ENOSPC/i.test(err);
     const failure = isFull ? "the disk is full" : err.slice(0, failureLengthMax);
-    this.#updateReport({ isDone: false, failure, ...(isDataLoss && { isDataLoss }) });
+    const loss = isDataLoss && error.details["metadataLoss"];
+    // A loss that was accepted is not the cause of this failure.
+    const { metadataLoss: _accepted, ...report } = this.#report;
+    this.#report = report;
+    this.#updateReport({
+      isDone: false,
+      failure,
+      ...(isDataLoss && { isDataLoss }),
+      ...(loss && { metadataLoss: String(loss).slice(0, failureLengthMax) }),
+      ...(isUnavailable(error) && { isRepositoryUnavailable: true }),
+    });
   }
 
   #updateReport(fields: Partial<TransferReport>): void {

@@ -9,11 +9,11 @@ import { obtainImages, type ReceiveMoveDeps } from "./receive-move.ts";
 
 const clearTimeoutMs = 30 * 60_000;
 
-/** Runs a restore from scratch, and aborts it before the disk fills up. */
+/** Runs a restore from scratch, and aborts it before the disk fills up. Returns which metadata it has lost. */
 export async function receiveSnapshot(
   { receive, ...incoming }: IncomingCopy,
   deps: RestoreDeps & Pick<ReceiveMoveDeps, "taskImages"> & { readonly log: Logger },
-): Promise<void> {
+): Promise<string | undefined> {
   const { folder, workFolder } = incoming;
   await mkdir(workFolder, { recursive: true, mode: 0o700 });
   const findArgs = [folder, workFolder, "-mindepth", "1", "-delete"];
@@ -30,14 +30,16 @@ export async function receiveSnapshot(
     );
     await images;
     signal.throwIfAborted();
-    if (loss === undefined) return;
+    if (loss === undefined) return undefined;
     if (receive.requiresMetadata) {
       throw new ClusterError(
         "DATA_LOSS",
-        `${loss}; choose a node with another file system or a newer restic; or accept that by adding --allow-metadata-loss to "skep volume restore"`,
+        `${loss}; choose a node with another file system; or accept that by adding --allow-metadata-loss to "skep volume restore"`,
+        { details: { metadataLoss: loss } },
       );
     }
     deps.log.warn({ volume: incoming.command.name, loss }, "a restore has not kept all metadata");
+    return loss;
   } catch (error) {
     throw signal.aborted ? signal.reason : error;
   } finally {

@@ -93,7 +93,7 @@ table(
   (lines: string[]) => {
     const errors = new RestoreErrors();
     for (const line of lines) errors.add(line);
-    return errors.areAllAboutXattrs && errors.first;
+    return errors.areAllAboutMetadata && errors.first;
   },
   {
     "are about attributes, as text": [
@@ -106,6 +106,13 @@ table(
         JSON.stringify({ code: 1, message: "Fatal: There were 1 errors\n" }),
       ],
       "/a user.b: no space left on device",
+    ],
+    "are about a link target that has become too long": [
+      [
+        "ignoring error for /a: Symlink: symlink b /a: file name too long",
+        "Fatal: There were 1 errors",
+      ],
+      "b /a: file name too long",
     ],
     "include another": [
       [`ignoring error for /a: ${xattrError}`, "Fatal: There were 2 errors"],

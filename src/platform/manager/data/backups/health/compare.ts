@@ -21,7 +21,7 @@ export function reconcileWithListing(
   return { ...rest, lastAt: at, result: { snapshotId: last.id, at, pauseMs: 0, warning: "" } };
 }
 
-/** For a repository that has vanished: hides the last backup, but keeps `result` so that it can be found again. */
+/** For a repository that a user has replaced: hides the last backup, but keeps `result` so that it can be found again. */
 export function withoutLast(backups: VolumeBackups): VolumeBackups {
   return backups.lastAt === null ? backups : { ...backups, lastAt: null };
 }

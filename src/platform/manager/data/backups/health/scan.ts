@@ -9,6 +9,7 @@ import {
 } from "../../../../../base/restic/listing.ts";
 import { SnapshotCache } from "../../../../../base/restic/snapshot-cache.ts";
 import type { Volume } from "../../../../../gen/skep/Volume.ts";
+import { heldIn } from "../../../../../manager/recovery/hold.ts";
 import { confirmedMs } from "../../../../../model/agreed-time.ts";
 import {
   backupsAmong,
@@ -19,12 +20,13 @@ import {
 } from "../../../../../model/backups/backup-series.ts";
 import { expiredSnapshotIds } from "../../../../../model/backups/expiry.ts";
 import { lateRunsOf } from "../../../../../model/backups/late-backups.ts";
+import { isRepositoryUnavailable } from "../../../../../model/backups/repository-state.ts";
 import { parseRetention } from "../../../../../model/backups/retention.ts";
-import { timestampMs } from "../../../../../model/time.ts";
+import { timestampMs, toTimestamp } from "../../../../../model/time.ts";
 import type { StoreView } from "../../../../../store/store-view.ts";
 import { retentionRuleOf } from "../../volumes/backup-command.ts";
 import { backupPolicyOf } from "../../volumes/backup-policy.ts";
-import { reconcileWithListing, withoutLast } from "./compare.ts";
+import { reconcileWithListing, withoutBackoff } from "./compare.ts";
 import {
   commit,
   type HealthJob,
@@ -65,6 +67,7 @@ export class RepositoryScan {
     const snapshots = completeSnapshots(listing);
     if (snapshots === undefined) return await this.#recordUnreadable(job, listing);
     this.#failedListings = 0;
+    if (heldIn(view)) await recordOriginal(job, snapshots);
     const found = new Map<string, ListedBackups>();
     for (const volume of volumes.filter(({ backups }) => backups?.result)) {
       found.set(volume.id, backupsToCompare(snapshots, volume, job.access));
@@ -72,6 +75,7 @@ export class RepositoryScan {
     }
     await commit(job, (tx) => {
       const { listError, unreadableSnapshots } = repositoryStatusOf(tx) ?? {};
+      if (isRepositoryUnavailable(tx.cluster())) writeBackups(tx, withoutBackoff);
       if (listError || unreadableSnapshots)
         writeStatus(tx, { listError: "", isGone: false, unreadableSnapshots: 0 });
       // A running backup may have expired the last one already.
@@ -103,10 +107,8 @@ export class RepositoryScan {
     const isGone = failedFor(error, "missing", "other-repository", "password");
     this.#failedListings += 1;
     if (!isGone && this.#failedListings < attemptsMax) return;
-    await commit(job, (tx) => {
-      writeStatus(tx, { listError: errorMessage(error), isGone, unreadableSnapshots: 0 });
-      if (isGone) writeBackups(tx, withoutLast);
-    });
+    const listError = errorMessage(error);
+    await commit(job, (tx) => writeStatus(tx, { listError, isGone, unreadableSnapshots: 0 }));
   }
 
   async #recordUnreadable(job: HealthJob, listing: SnapshotListing): Promise<void> {
@@ -151,6 +153,14 @@ export class RepositoryScan {
       }),
     );
   }
+}
+
+async function recordOriginal(job: HealthJob, snapshots: CompleteSnapshots): Promise<void> {
+  const latest = snapshots.findLast(({ host }) => job.access.earlierHosts.includes(host));
+  await commit(job, (tx) => {
+    if (latest && latest.timeMs !== timestampMs(repositoryStatusOf(tx)?.originalWroteAt))
+      writeStatus(tx, { originalWroteAt: toTimestamp(latest.timeMs) });
+  });
 }
 
 // A volume's older backups only matter if the one recorded in the store is missing.

@@ -20,6 +20,7 @@ interface Case {
   readonly sets?: readonly string[];
   readonly stored?: Partial<HostOutage>;
   readonly failedAt?: number;
+  readonly isRepositoryUnavailable?: boolean;
   /** When the host of each manager was off. */
   readonly off?: Record<string, readonly [number, number]>;
 }
@@ -32,7 +33,10 @@ function step(given: Case) {
   };
   const volume = aVolume({
     home: { lease },
-    failure: { at: at(given.failedAt ?? 0) },
+    failure: {
+      at: at(given.failedAt ?? 0),
+      attempts: { isRepositoryUnavailable: given.isRepositoryUnavailable ?? false },
+    },
     ...(stored && { outage: stored }),
   });
   const observation: HostObservation = {
@@ -117,6 +121,14 @@ table("the wait for a host", step, {
   "is followed by a backoff once a node has failed twice": [
     { stored: { ...begun, triedNodeIds: ["x", "y", "x"] }, failedAt: 995 },
     having({ isDue: false, due: 1010 }),
+  ],
+  "is followed by a minute at most while the repository is away": [
+    {
+      stored: { ...begun, triedNodeIds: [..."xxxxxxxx"] },
+      failedAt: 995,
+      isRepositoryUnavailable: true,
+    },
+    having({ isDue: false, due: 1055 }),
   ],
   "also holds back a retry, if restore-after was raised": [
     { stored: { ...begun, lastSeenAt: at(950) }, failedAt: 995, leaseSeconds: 30 },

@@ -172,9 +172,9 @@ describe("the survey of the repository", () => {
     ],
     ["accepts a later backup", { listed: [3] }, "shows 3 of 1"],
     [
-      "shows nothing while it is gone",
+      "keeps what it knows while it is gone",
       { listed: [2], listing: "missing" },
-      "shows 0 of 1, repository",
+      "shows 2 of 1, repository",
     ],
     [
       "shows the backup again when it is back",
