@@ -21,7 +21,8 @@ const exceptions: Readonly<Record<string, string>> = {
   "the files are temporary, or their content does not matter": `
     base/restic/runner builder/files/download builder/files/external-sources builder/run/mount-points
     cli/dashboard/open-browser cli/logs/sort-lines daemon/cluster/start-reserve platform/worker/volumes/manifest/hard-links
-    daemon/saved-images/image-archive image/image-index runtime/rootfs/standard-files worker/pressure/probe-disk`,
+    daemon/saved-images/image-archive image/image-index runtime/rootfs/standard-files worker/pressure/probe-disk
+    platform/worker/volumes/backups/restore-snapshot platform/worker/volumes/manifest/manifest-thread`,
   "they write drafts or trees, which are synced before they count": `
     builder/cache/cache-mounts builder/files/copy-source builder/run/step-folder cli/relay/local-files
     cli/volumes/fetch-path image/downloads/partial-blob image/content-store image/layers/blocking-files

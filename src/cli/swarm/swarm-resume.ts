@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { heldText } from "../../api/wire/swarm-resume.ts";
+import { heldText } from "../../api/syntax/held-text.ts";
 import type { OpenSession } from "../session.ts";
 
 /** Adds `skep swarm resume`. */
@@ -9,7 +9,8 @@ export function addResumeCommand(swarm: Command, open: OpenSession): void {
     .description("Release the jobs and alerts that a restored swarm holds")
     .action(async () => {
       const session = open();
-      const released = heldText(await session.client.swarm.resume());
+      const { Jobs, Alerts, Heartbeat } = await session.client.swarm.resume();
+      const released = heldText(Jobs, Alerts, Heartbeat);
       session.print(released ? `Released ${released}.` : "The swarm holds no jobs or alerts.");
     });
 }

@@ -6,9 +6,8 @@ import { escapeControl } from "../text/escape-control.ts";
 import { checkFormat } from "../text/list.ts";
 import { timeText } from "./back-up-volume.ts";
 import { printEvenIfIncomplete } from "./incomplete-listing.ts";
-import { restoreLimitNotes } from "./restore-limits.ts";
 import { verifyNotes } from "./verify-volume.ts";
-import { backupProgressText } from "./volume-texts.ts";
+import { backupProgressText, restoreLimitNotes } from "./volume-texts.ts";
 
 export interface ListBackupsOptions extends ListingFlags {
   readonly all?: boolean;

@@ -3,10 +3,14 @@ import type {
   StaleCopyJson,
   TransferJson,
 } from "../../api/wire/cluster-volume.ts";
-import type { BackupStatusJson, RestorePlanJson } from "../../api/wire/volume-backup.ts";
+import type {
+  BackupStatusJson,
+  RestorePlanJson,
+  VolumeBackupJson,
+} from "../../api/wire/volume-backup.ts";
 import { elapsedInWords } from "../../base/elapsed.ts";
 import { formatBytes } from "../../base/size.ts";
-import { formatAge, parseTime, shortId } from "../output/units.ts";
+import { formatAge, parseTime, shortBackupId, shortId } from "../output/units.ts";
 
 // The web console uses this file too, so it must not import Node.js modules.
 
@@ -57,6 +61,20 @@ export function backupText(volume: ClusterVolumeJson, nowMs: number): string {
     return `repository unreachable${age ? ` (last good: ${age.toLowerCase()})` : ""}`;
   if (BackupError === undefined) return age ?? "";
   return age ? `failed (last good: ${age.toLowerCase()})` : "failed";
+}
+
+/** Says which backups cannot be restored exactly, in one sentence for each reason. `backups` are oldest first. */
+export function restoreLimitNotes(backups: readonly VolumeBackupJson[]): string[] {
+  const limited = backups.flatMap(({ ID, Volume, RestoreLimits = [] }) =>
+    RestoreLimits.map(({ FileSystem, Reason }) => ({
+      id: shortBackupId(ID),
+      text: `of volume ${Volume} cannot be restored exactly${FileSystem && ` on ${FileSystem}`}: ${Reason}`,
+    })),
+  );
+  return [...Map.groupBy(limited, ({ text }) => text)].map(([text, group]) => {
+    const more = group.length > 1 ? ` and ${group.length - 1} earlier` : "";
+    return `backup ${group.at(-1)?.id}${more} ${text}`;
+  });
 }
 
 /** Describes a stale copy, as in "3fa9c2d41b07 on node2, 1.2GB, set aside 2 days ago, deleted in 5 days". */

@@ -11,7 +11,6 @@ import { timestampMs, toTimestamp } from "../../../../model/time.ts";
 import { copiesOn, hostnameOf, inventoryOf, isDown } from "../../../../model/volumes/copies.ts";
 import { nodeRefusal } from "../../../../scheduler/reservations/node-refusal.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { attemptsAfter } from "../auto-restore/attempts.ts";
 import { capabilityBlocker, sourceBlocker, targetBlocker } from "./blockers.ts";
 import { cloneSourceBlocker } from "./clone-source.ts";
 import { evictableTasksOn, foreignTasksOn } from "./foreign-users.ts";
@@ -19,6 +18,7 @@ import { waitsForFormerHost } from "./former-host.ts";
 import { isFailover, mayHaveNewerWrites } from "./newer-writes.ts";
 import { areUsersStopped, placementGroupOf, usersToMoveAll } from "./placement-group.ts";
 import { type GroupPlan, isOwnersMove, mustMove, usersToPlace } from "./plan-move.ts";
+import { attemptsAfter } from "./restore-attempts.ts";
 import { tasksAtHome } from "./volume-tasks.ts";
 
 /** The count of consecutive failures restarts after this time without a failure. */

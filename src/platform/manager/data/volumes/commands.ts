@@ -13,10 +13,10 @@ import { isNoopVolumeCommand, noopVolumeCommand } from "../../../../model/volume
 import { currentUsersOf, servicesNeeding } from "../../../../model/volumes/tracking.ts";
 import type { StoreEvent } from "../../../../store/objects.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { acceptsMetadataLoss } from "../auto-restore/attempts.ts";
 import { backupCommandFor } from "./backup-command.ts";
 import { evictableTasksOn } from "./foreign-users.ts";
 import { isComparisonPending } from "./newer-writes.ts";
+import { acceptsMetadataLoss } from "./restore-attempts.ts";
 import { isReadingBackup, isRestoreQueued } from "./restore-queue.ts";
 
 /** The volume command for a node; undefined if it has nothing to do, or has not reported its volumes. */

@@ -1,4 +1,4 @@
-import { heldText } from "../../../../api/wire/swarm-resume.ts";
+import { heldText } from "../../../../api/syntax/held-text.ts";
 import { utcTimeText } from "../../../../base/utc-time.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import { heldIn } from "../../../../manager/recovery/hold.ts";
@@ -12,7 +12,7 @@ export function holdProblems(view: StoreView): Problem[] {
   if (held === undefined) return [];
   const wroteAt = view.cluster()?.repository?.status?.originalWroteAt;
   const clauses = [
-    `this swarm was restored from a backup, and holds ${heldText({ Jobs: held.jobs, Alerts: held.alerts, Heartbeat: held.heartbeat })}, because the original may still run`,
+    `this swarm was restored from a backup, and holds ${heldText(held.jobs, held.alerts, held.heartbeat)}, because the original may still run`,
     wroteAt &&
       `the original was last seen writing to the repository at ${utcTimeText(timestampMs(wroteAt))}`,
     'if the original is gone, run "skep swarm resume"',

@@ -4,7 +4,7 @@ import { limitTags, parseLimitTags } from "../../../../../../src/model/backups/r
 import {
   acceptsMetadataLoss,
   attemptsAfter,
-} from "../../../../../../src/platform/manager/data/auto-restore/attempts.ts";
+} from "../../../../../../src/platform/manager/data/volumes/restore-attempts.ts";
 import { aHost, aVolume } from "../../../../../support/fakes/states.ts";
 import { partOf, table } from "../../../../../support/tables.ts";
 
