@@ -60,6 +60,9 @@ const rules: Record<string, Rule> = {
   },
   "Cluster.removedBuilds": { ifLost: "any deployer may run those images, as in that release" },
   "Imports.sources": { ifLost: "the guard asks once more about a checkout's private env file" },
+  "Node.history": {
+    ifLost: "the node follows any state with a long enough log, and keeps its volumes",
+  },
   "Imports.replaced": { ifLost: "a stale shell overrides the store, as in that release" },
   "HostAddresses.defaultIp": { ifLost: "the node reports it again in its next session" },
   "DatabaseClassification.image": {
@@ -69,9 +72,13 @@ const rules: Record<string, Rule> = {
   "VolumeTransfer.givesUpHost": { ifLost: "the switch waits until the command is repeated" },
   "ReplacedCopy.comparison": { ifLost: "the copy is kept until a user deletes it" },
   "VolumeInventory.compared": { ifLost: "the node reports them again in its next session" },
+  "Volume.reservation": {
+    ifLost: "no room is held, as in that release, until the next leader reserves it for a waiting restore",
+  },
   "Task.lease": { ifLost: "the database waits for its host, until the next renewal" },
   "CopyStorage.isGlobal": { ifLost: "the node reports it again in its next session" },
   "Task.blocksMetadata": { ifLost: "the task reaches the metadata service, as in that release" },
+  "NodeStatus.clockRefusal": { ifLost: "the leader asks the node for its time again" },
 };
 
 describe("the stored fields", () => {

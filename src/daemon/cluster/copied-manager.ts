@@ -1,5 +1,6 @@
 import { networkInterfaces } from "node:os";
 import { connect } from "node:tls";
+import { backdateRoots } from "../../base/backdate-roots.ts";
 import { failedPrecondition } from "../../base/errors.ts";
 import { canonicalIp, splitHostPort } from "../../base/ip.ts";
 import { copiedNodeText } from "../../model/copied-node.ts";
@@ -46,10 +47,11 @@ export function hostProbes(rootCaPem: string): Omit<CloneCheckDeps, "writeMember
 }
 
 // Returns the node ID in the server's certificate; undefined unless a node of this cluster responds.
-function fetchNodeIdAt(host: string, port: number, ca: string): Promise<unknown> {
+function fetchNodeIdAt(host: string, port: number, rootCaPem: string): Promise<unknown> {
   return new Promise((resolve) => {
     // Node certificates contain no address, so skip hostname verification.
     const checkServerIdentity = () => undefined;
+    const ca = backdateRoots(rootCaPem);
     const socket = connect({ host, port, ca, checkServerIdentity, ALPNProtocols: ["h2"] });
     const timer = setTimeout(() => end(undefined), timeoutMs);
     const end = (nodeId: unknown): void => {
