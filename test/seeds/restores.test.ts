@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { runSeeds } from "../simulator/cluster/runs.ts";
 import { aimedFaults, losses, otherFaults, restoreSteps } from "../simulator/restores/faults.ts";
+import { disturbances } from "../simulator/restores/reservation-sim.ts";
 
 /** Events that must have occurred, because otherwise the promise was not tested. */
 const required = [
@@ -8,6 +9,9 @@ const required = [
   ...otherFaults,
   ...restoreSteps.flatMap((step) => aimedFaults.map((fault) => `${fault} at: ${step}`)),
   ...[1, 3, 5].map((count) => `managers: ${count}`),
+  ...disturbances,
+  "several restores promised",
+  "a volume left out",
   "fenced",
   "killed by the fence",
   "promise by a response",

@@ -50,6 +50,13 @@ describe("automatic restores in a simulated cluster", function () {
     });
   }
 
+  it("keep the server of a daemon that was frozen for longer than its lease", async () => {
+    const steps = [{ fault: "frozen daemon", host: "h3", forMs: 55_000, thenMs: 90_000 }] as const;
+    const sim = new RestoreSim({ seed: 1, example: { policy, steps } });
+    await sim.run();
+    assert.equal(sim.world.counts.get("server started"), 1);
+  });
+
   for (const [name, violation] of Object.entries(restoreMistakes)) {
     it(`fail with the bug "${name}"`, async () => {
       await assert.rejects(async () => {

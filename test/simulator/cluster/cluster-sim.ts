@@ -6,6 +6,7 @@ import { EditingSim } from "../editing/editing-sim.ts";
 import { ForecastSim } from "../forecast/forecast-sim.ts";
 import { PartitionSim } from "../partitions/partition-sim.ts";
 import type { RestoreMistake } from "../restores/mistakes.ts";
+import { ReservationSim } from "../restores/reservation-sim.ts";
 import { RestoreSim } from "../restores/restore-sim.ts";
 import type { SimProcess } from "../world/sim-timeline.ts";
 import { configKeys, SimClient, serviceKeys } from "./client.ts";
@@ -69,7 +70,10 @@ export async function runClusterSim(options: SimOptions): Promise<SimResult> {
 }
 
 function simOf(options: SimOptions) {
-  if (options.restores) return new RestoreSim(options);
+  if (options.restores) {
+    const hasReservations = options.seed % 4 === 0 && options.restoreMistake === undefined;
+    return hasReservations ? new ReservationSim(options) : new RestoreSim(options);
+  }
   if (options.partitions) return new PartitionSim(options);
   if (options.forecast) return new ForecastSim(options);
   return options.edits ? new EditingSim(options) : new ClusterSim(options);

@@ -25,8 +25,9 @@ export interface Snapshot extends Readonly<Data> {
   readonly uploadedAtMs: number;
 }
 
-/** A running container of the database. */
+/** A running container. */
 export interface Server {
+  readonly service: string;
   readonly copies: readonly Copy[];
   /** When it exits; undefined until it has got a signal. */
   exitAtMs?: number;

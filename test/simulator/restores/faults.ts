@@ -20,6 +20,7 @@ export const losses = [
   "daemon dead behind a broken link",
   "suspend",
   "frozen machine",
+  "frozen guest",
 ] as const;
 
 export const otherFaults = [

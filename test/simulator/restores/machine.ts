@@ -7,8 +7,11 @@ import type { SimProcess } from "../world/sim-timeline.ts";
 import type { Copy, LocalTask, Server } from "./copies.ts";
 import type { World } from "./world.ts";
 
-/** A suspend stops the monotonic clock. A frozen machine also stops the boot-time clock, and a frozen daemon neither. */
-export type Pause = "suspend" | "frozen machine" | "frozen daemon";
+/**
+ * A suspend stops the monotonic clock, and a frozen machine also the boot-time clock. A frozen daemon stops neither, nor
+ * does a hypervisor that lets its guest's clocks catch up.
+ */
+export type Pause = "suspend" | "frozen machine" | "frozen guest" | "frozen daemon";
 
 /** A machine, with everything that outlasts its daemon. */
 export class Machine {
@@ -111,7 +114,7 @@ export class Machine {
       this.#resume();
     });
     if (kind === "frozen daemon") return;
-    this.#clock.setRate(0);
+    if (kind !== "frozen guest") this.#clock.setRate(0);
     world.network.silent.add(this.name);
   }
 

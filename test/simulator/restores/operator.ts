@@ -9,6 +9,7 @@ import { workerNode } from "../cluster/agent.ts";
 import { HostClock } from "../world/sim-clock.ts";
 import type { Host } from "./host.ts";
 import type { Manager } from "./manager.ts";
+import type { Workload } from "./promises.ts";
 import type { Swarm } from "./swarm.ts";
 
 const attemptsMax = 2_000;
@@ -58,22 +59,33 @@ export class Operator {
   }
 
   deploy(policy: RestorePolicy | undefined): void {
+    this.deployService({ name: "db", memoryGiB: 0, replicas: 1, volumes: this.#volumes }, policy);
+  }
+
+  /** The first volume gets the policy. */
+  deployService(
+    { name, memoryGiB, replicas, volumes }: Omit<Workload, "restoreAfterMs">,
+    policy: RestorePolicy | undefined,
+  ): void {
     const labels = {
       [backupLabels.schedule]: "* * * * *",
       [backupLabels.restoreAfter]: policy ? `${policy.restoreAfterMs}ms` : "off",
       ...(policy && { [backupLabels.maxLoss]: `${policy.maxLossMs}ms` }),
     };
-    const mounts = this.#volumes.map((source) => ({
+    const mounts = volumes.map((source) => ({
       ...{ type: "VOLUME" as const, source, target: `/${source}` },
-      ...(source === "data" && { volume: { labels } }),
+      ...(source === volumes[0] && { volume: { labels } }),
     }));
     const spec = aServiceSpec({
-      annotations: { name: "db" },
-      task: aTaskSpec({ container: { image: "db:1", mounts } }),
-      replicated: { replicas: 1 },
+      annotations: { name },
+      task: aTaskSpec({
+        container: { image: "db:1", mounts },
+        resources: { reservations: { memoryBytes: memoryGiB * 2 ** 30 } },
+      }),
+      replicated: { replicas },
     });
     this.#request(async ({ control, store }) => {
-      const { id: serviceId, meta } = store.view().byName("service", "db") ?? {};
+      const { id: serviceId, meta } = store.view().byName("service", name) ?? {};
       if (serviceId === undefined) return await control.createService({ spec });
       const rest = { version: meta?.version ?? null, registryAuthFrom: "spec", rollback: false };
       return await control.updateService({ serviceId, spec, ...rest });

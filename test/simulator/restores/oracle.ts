@@ -47,6 +47,8 @@ export class Oracle {
     reached: new Streak(),
     /** The host reaches most managers' hosts, whose daemons may be stopped. */
     promised: new Streak(),
+    /** The host reaches a leader, though its own daemon may be frozen. */
+    confirmable: new Streak(),
     /** The server runs, in session, and the settings are unchanged. */
     settled: new Streak(),
     /** Everything that the promise needs holds. */
@@ -93,9 +95,11 @@ export class Oracle {
   onNote(event: string, host: Host | undefined): void {
     if (host === undefined) return;
     if (event === "server started") this.#checkStart(host);
-    if (event === "fenced" && host === this.home && this.#streaks.promised.ms >= noticeMs)
-      if ([...host.servers].some((server) => this.#isValid(server)))
-        this.#world.report(`the server on ${host.name} is stopped although most managers answer`);
+    if (event !== "fenced" || host !== this.home) return;
+    const { promised, confirmable } = this.#streaks;
+    if (Math.max(promised.ms, confirmable.ms) < noticeMs) return;
+    if ([...host.servers].some((server) => this.#isValid(server)))
+      this.#world.report(`the server on ${host.name} is stopped although most managers answer`);
   }
 
   /** Must be called whenever a manager has applied an entry. */
@@ -181,6 +185,13 @@ export class Oracle {
       [...this.#known.managerSets].every((set) => isMajority(set.split(","), world, test));
     const promises = ({ name, pause }: Host) => !pause && network.connects(home.name, name);
     streaks.promised.update(network.isReliable && !home.pause && mostManagers(promises), stepMs);
+    const { leader } = world;
+    const reachesLeader = leader !== undefined && network.connects(home.name, leader.name);
+    const isLeaderFrozen = leader !== home && leader?.pause !== undefined;
+    streaks.confirmable.update(
+      network.isReliable && home.isRunning && reachesLeader && !isLeaderFrozen,
+      stepMs,
+    );
 
     const hasContact = world.hosts.some(
       (other) => other !== home && network.connects(other.name, home.name),

@@ -1,5 +1,4 @@
 import { must } from "../../../src/base/assert.ts";
-import { errorMessage } from "../../../src/base/errors.ts";
 import type { RestorePolicy } from "../../../src/model/backups/backup-labels.ts";
 import type { WorldOptions } from "../cluster/world.ts";
 import { type Fault, Faults, losses, otherFaults } from "./faults.ts";
@@ -7,6 +6,7 @@ import { Host } from "./host.ts";
 import type { RestoreMistake } from "./mistakes.ts";
 import { Operator } from "./operator.ts";
 import { Oracle } from "./oracle.ts";
+import { expectWithin, runScenario, runUntil } from "./run.ts";
 import { Swarm } from "./swarm.ts";
 
 interface RestoreSimOptions extends Pick<WorldOptions, "seed" | "onEvent"> {
@@ -26,7 +26,6 @@ export interface Example {
   }[];
 }
 
-const tickMs = 500;
 const rounds = 2;
 /** The time in which the database must run again once all faults are over. */
 const repairedMsMax = 120_000;
@@ -63,50 +62,45 @@ export class RestoreSim {
     };
   }
 
-  /** Rejects with the violation, and the story that led to it. */
   async run(): Promise<void> {
-    const { world } = this;
-    try {
+    const check = (stepMs: number) => this.#oracle.tick(stepMs);
+    await runScenario(this.world, check, async () => {
       await this.#begin();
       if (this.#example) await this.#play(this.#example);
       else for (let round = 0; round < rounds; round += 1) await this.#round();
-    } catch (error) {
-      throw new Error(`${errorMessage(error)}\n${world.story.join("\n")}`, { cause: error });
-    } finally {
-      // Ends the streams, whose abort signals would keep the whole run in memory.
-      for (const host of world.hosts) host.cutPower();
-    }
+    });
   }
 
   async #begin(): Promise<void> {
     const [world, operator, oracle] = [this.world, this.#operator, this.#oracle];
     world.note(`managers: ${this.#managers}`, undefined, `of ${world.hosts.length} hosts`);
-    this.#tick();
     await operator.createSwarm(this.#managers, oracle.home);
     const policy = this.#example?.policy ?? this.#faults.drawPolicy();
     world.story.push(`        ${JSON.stringify(policy)}`);
     operator.deploy(policy);
-    await this.#expect(60_000, () => (oracle.isServing ? undefined : "the database is not up"));
+    await expectWithin(world, 60_000, () =>
+      oracle.isServing ? undefined : "the database is not up",
+    );
     operator.activateAll();
-    if (this.#example || world.chance(0.95)) await this.#runUntil(120_000, () => oracle.isSettled);
+    if (this.#example || world.chance(0.95)) await runUntil(world, 120_000, () => oracle.isSettled);
   }
 
   async #play({ steps }: Example): Promise<void> {
     for (const { fault, host, forMs, thenMs } of steps) {
       this.#faults.inject(fault, must(this.world.host(host), "a host"), forMs);
-      await this.#runUntil(thenMs);
+      await runUntil(this.world, thenMs);
     }
     await this.#repair();
   }
 
   async #round(): Promise<void> {
     const [world, oracle, faults] = [this.world, this.#oracle, this.#faults];
-    await this.#runUntil(world.between(0, 40_000));
+    await runUntil(world, world.between(0, 40_000));
     faults.isAiming = true;
     const count = world.pick([1, 2, 2, 3, 4, 6]);
     const lossAt = world.chance(0.7) ? world.between(0, count - 1) : -1;
     for (let index = 0; index < count; index += 1) {
-      if (index > 0) await this.#runUntil(world.between(0, world.pick([1_000, 20_000, 90_000])));
+      if (index > 0) await runUntil(world, world.between(0, world.pick([1_000, 20_000, 90_000])));
       if (index === lossAt) {
         const durationMs = world.chance(0.7) ? undefined : faults.drawDuration();
         faults.inject(world.pick(losses), oracle.home, durationMs);
@@ -116,16 +110,16 @@ export class RestoreSim {
     }
     const { home } = oracle;
     const isReplaced = () => oracle.home !== home && oracle.isServing;
-    await this.#runUntil((oracle.policy?.restoreAfterMs ?? 60_000) + 40_000, isReplaced);
-    if (oracle.isRestoreDue) await this.#runUntil(600_000, () => !oracle.isRestoreDue);
+    await runUntil(world, (oracle.policy?.restoreAfterMs ?? 60_000) + 40_000, isReplaced);
+    if (oracle.isRestoreDue) await runUntil(world, 600_000, () => !oracle.isRestoreDue);
     if (!oracle.isServing) world.count("down until the repair");
-    await this.#runUntil(world.between(0, 20_000));
+    await runUntil(world, world.between(0, 20_000));
     if (isReplaced() && world.chance(0.5)) {
       // The old host returns to a swarm that has other trouble.
       this.#injectAny();
-      await this.#runUntil(world.between(0, 10_000));
+      await runUntil(world, world.between(0, 10_000));
       faults.repair(home);
-      await this.#runUntil(world.between(0, 80_000));
+      await runUntil(world, world.between(0, 80_000));
     }
     await this.#repair();
   }
@@ -143,41 +137,14 @@ export class RestoreSim {
     // The hosts return one by one, or all at once.
     for (const host of world.chance(0.5) ? world.hosts : []) {
       faults.repair(host);
-      await this.#runUntil(world.between(0, 8_000));
+      await runUntil(world, world.between(0, 8_000));
     }
     faults.repair();
-    await this.#runUntil(600_000, () => world.hosts.every(({ pause }) => pause === undefined));
+    await runUntil(world, 600_000, () => world.hosts.every(({ pause }) => pause === undefined));
     for (const host of world.hosts) host.start();
-    await this.#expect(repairedMsMax, () => {
+    await expectWithin(world, repairedMsMax, () => {
       if (this.#operator.pending > 0) return "a request of the user is not accepted";
       return oracle.isServing ? oracle.whyUnfinished() : "the database is down";
     });
-  }
-
-  #tick(): void {
-    const { world } = this;
-    world.after(tickMs, () => this.#tick());
-    for (const host of world.hosts) {
-      for (const server of host.isRunning ? host.servers : [])
-        if (world.nowMs >= (server.exitAtMs ?? Infinity)) host.servers.delete(server);
-    }
-    world.raft.tick();
-    this.#oracle.tick(tickMs);
-  }
-
-  async #expect(maxMs: number, whyNot: () => string | undefined): Promise<void> {
-    await this.#runUntil(maxMs, () => whyNot() === undefined);
-    const why = whyNot();
-    if (why !== undefined) throw new Error(`after ${maxMs / 1000} s without faults, ${why}`);
-  }
-
-  async #runUntil(maxMs: number, isOver = () => false): Promise<void> {
-    const { world } = this;
-    const endMs = world.nowMs + maxMs;
-    while (world.nowMs < endMs && !isOver()) {
-      world.timeline.step();
-      await new Promise((resolve) => setImmediate(resolve));
-      if (world.violation !== undefined) throw new Error(world.violation);
-    }
   }
 }

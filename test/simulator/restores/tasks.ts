@@ -75,9 +75,10 @@ export class Tasks {
     }
     if (this.#isBlocked(task, undefined)) return state;
     if (state !== "READY") return "READY";
-    return desired === taskStateOrder("RUNNING") && this.#host.servers.size === 0
-      ? this.#start(local)
-      : state;
+    const isInUse = [...this.#host.servers].some(
+      ({ service, copies }) => copies.length > 0 && service === task.serviceAnnotations?.name,
+    );
+    return desired === taskStateOrder("RUNNING") && !isInUse ? this.#start(local) : state;
   }
 
   #isBlocked(task: Task, otherwise: readonly VolumeOrder[] | undefined): boolean {
@@ -98,10 +99,11 @@ export class Tasks {
       return this.activeCopy(name) ?? { id, name, state: "COPY_ACTIVE", ...empty };
     });
     for (const copy of copies) host.copies.add(copy);
-    local.server = { copies };
+    const service = local.task.serviceAnnotations?.name ?? "";
+    local.server = { service, copies };
     local.boot = host.boot;
     host.servers.add(local.server);
-    this.#world.note("server started", host);
+    this.#world.note("server started", host, service);
     return "RUNNING";
   }
 
