@@ -13,6 +13,7 @@ const required = [
   "several restores promised",
   "a volume left out",
   "fenced",
+  "server paused",
   "killed by the fence",
   "promise by a response",
   "promise by a closed port",

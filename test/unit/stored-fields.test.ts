@@ -73,7 +73,8 @@ const rules: Record<string, Rule> = {
   "ReplacedCopy.comparison": { ifLost: "the copy is kept until a user deletes it" },
   "VolumeInventory.compared": { ifLost: "the node reports them again in its next session" },
   "Volume.reservation": {
-    ifLost: "no room is held, as in that release, until the next leader reserves it for a waiting restore",
+    ifLost:
+      "no room is held, as in that release, until the next leader reserves it for a waiting restore",
   },
   "Task.lease": { ifLost: "the database waits for its host, until the next renewal" },
   "CopyStorage.isGlobal": { ifLost: "the node reports it again in its next session" },

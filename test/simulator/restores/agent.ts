@@ -61,6 +61,7 @@ export class Agent {
       commands: () => this.#tasks.commands,
       activeCopyIdOf: (name) => this.#tasks.activeCopy(name)?.id,
       fence: (name, step) => this.#tasks.fence(name, step),
+      pause: (leases, signal) => this.#tasks.pause(leases, signal),
     });
     this.#tasks = new Tasks(host, world, this.#leases);
     this.#jobs = new DataJobs(host, world, clock);
@@ -78,6 +79,7 @@ export class Agent {
 
   end(): void {
     this.process.isAlive = false;
+    for (const server of this.#host.servers) server.pausedBy = undefined;
     this.#session?.over.abort();
     this.#streams.sweep();
   }

@@ -31,6 +31,8 @@ export interface Server {
   readonly copies: readonly Copy[];
   /** When it exits; undefined until it has got a signal. */
   exitAtMs?: number;
+  /** Set while its daemon keeps it frozen. */
+  pausedBy?: AbortSignal | undefined;
 }
 
 /** A task as its node has stored it. */

@@ -11,7 +11,7 @@ import type { World } from "./world.ts";
 const timeoutsMs = { confirmation: 3_000, promise: 8_000 };
 const probeTimeoutMs = 1_500;
 
-interface Daemon extends Pick<NodeLeasesDeps, "commands" | "activeCopyIdOf" | "fence"> {
+interface Daemon extends Pick<NodeLeasesDeps, "commands" | "activeCopyIdOf" | "fence" | "pause"> {
   readonly process: SimProcess;
   readonly clock: Clock;
 }

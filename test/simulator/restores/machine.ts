@@ -58,6 +58,11 @@ export class Machine {
     return this.isOn && (this.pause === undefined || this.pause.kind === "frozen daemon");
   }
 
+  /** The containers that can write now. */
+  get writers(): Server[] {
+    return this.isRunning ? [...this.servers].filter(({ pausedBy }) => !pausedBy) : [];
+  }
+
   uptimeMs(): number {
     const suspendedMs = this.#world.mistake === "suspend not counted" ? 0 : this.#suspendedMs;
     return this.#monotonic() - this.#bootMs + suspendedMs;

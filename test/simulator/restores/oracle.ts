@@ -131,12 +131,12 @@ export class Oracle {
     this.#observe(stepMs);
     for (const host of world.hosts) {
       this.#excuse(host, stepMs);
-      if (!host.isRunning || host.servers.size === 0) continue;
+      if (host.writers.length === 0) continue;
       const managers = world.raft.members.map(({ nodeId }) => nodeId);
       const isCutOff = world.raft.leader
         ? !isReached(host, world)
         : isMajority(managers, world, ({ isOn, pause }) => !isOn || pause !== undefined);
-      for (const copy of [...host.servers].flatMap(({ copies }) => copies)) {
+      for (const copy of host.writers.flatMap(({ copies }) => copies)) {
         this.#written.set(copy, host);
         copy.writtenMs += stepMs;
         if (!isCutOff && !this.#restore?.hasWaited) copy.servedMs += stepMs;
@@ -241,9 +241,9 @@ export class Oracle {
 
   #checkServers(): void {
     const world = this.#world;
-    const running = world.hosts.filter((host) => host.isRunning && host.servers.size > 0);
+    const running = world.hosts.filter(({ writers }) => writers.length > 0);
     for (const host of running.length > 1 ? running : []) {
-      if ([...host.servers].every((server) => this.#isValid(server))) continue;
+      if (host.writers.every((server) => this.#isValid(server))) continue;
       if (world.nowMs <= (this.#excusedUntilMs.get(host) ?? 0))
         world.count("two servers within the limits");
       else world.report(`two servers run, on ${running.map(({ name }) => name).join(" and ")}`);

@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import type { Task } from "../../../src/gen/skep/Task.ts";
 import type { TaskState } from "../../../src/gen/skep/TaskState.ts";
 import type { VolumeOrder } from "../../../src/gen/skep/VolumeOrder.ts";
@@ -55,6 +56,16 @@ export class Tasks {
       world.note("killed by the fence", host);
       host.servers.delete(server);
     }
+  }
+
+  async pause(leases: readonly { readonly name: string }[], signal: AbortSignal): Promise<void> {
+    const servers = [...this.#host.servers].filter(({ copies }) =>
+      copies.some((copy) => leases.some(({ name }) => name === copy.name)),
+    );
+    for (const server of servers) server.pausedBy = signal;
+    this.#world.note("server paused", this.#host);
+    await once(signal, "abort");
+    for (const server of servers) if (server.pausedBy === signal) server.pausedBy = undefined;
   }
 
   #nextState(local: LocalTask, hasSession: boolean): TaskState {

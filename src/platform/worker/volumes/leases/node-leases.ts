@@ -43,7 +43,7 @@ export interface NodeLeasesDeps {
   /** Stops or kills the tasks that mount the volume. Called repeatedly for as long as its lease is expired. */
   readonly fence: (name: string, step: Exclude<LeaseStep, "run">) => void;
   /** Freezes the tasks of these leases until the signal aborts. If that fails or ends early, they are fenced instead. */
-  readonly pause?: (leases: readonly HeldLease[], signal: AbortSignal) => Promise<void>;
+  readonly pause: (leases: readonly HeldLease[], signal: AbortSignal) => Promise<void>;
   /** The databases on shared storage, whose leases cover a task instead of a copy. */
   readonly sharedDatabases?: {
     /** Whether the node may have such a task, and so must ask the leader for its policy. */
@@ -148,7 +148,7 @@ export class NodeLeases {
     const { pause, log } = this.#deps;
     this.renewSoon();
     const leases = this.#leases.filter((lease) => isInDoubt(lease, nowMs));
-    if (pause === undefined || leases.length === 0) return;
+    if (leases.length === 0) return;
     const copyIds = leases.map(({ copyId }) => copyId);
     const end = new AbortController();
     this.#doubt?.end.abort();
