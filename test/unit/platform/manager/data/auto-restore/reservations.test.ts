@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../../../src/base/assert.ts";
+import { byText } from "../../../../../../src/base/lists.ts";
 import type { ServiceSpecInput } from "../../../../../../src/gen/skep/ServiceSpec.ts";
 import { toTimestamp } from "../../../../../../src/model/time.ts";
 import { applyObservations } from "../../../../../../src/platform/manager/data/auto-restore/apply-observations.ts";
@@ -223,6 +224,6 @@ describe("the reservations of restores", () => {
     await cluster.settle();
     cluster.transfers = "done";
     await cluster.settle();
-    assert.deepEqual(nodesOf("a", "b", "web").toSorted(), ["", "n2", "n3"]);
+    assert.deepEqual(nodesOf("a", "b", "web").toSorted(byText), ["", "n2", "n3"]);
   });
 });
