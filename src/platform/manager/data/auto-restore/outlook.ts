@@ -4,6 +4,7 @@ import type { Node } from "../../../../gen/skep/Node.ts";
 import type { RestorePoint } from "../../../../gen/skep/RestorePoint.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { slewRate } from "../../../../manager/cluster-clock.ts";
+import { runsUnattended } from "../../../../manager/orchestrator/task-queries.ts";
 import { agreedNowMs } from "../../../../model/agreed-time.ts";
 import { timestampMs, toTimestamp } from "../../../../model/time.ts";
 import { isDown } from "../../../../model/volumes/copies.ts";
@@ -59,16 +60,16 @@ export function restoreOutlookOf(view: StoreView, volume: Volume): RestoreOutloo
 }
 
 /**
- * The restores for which the scheduler reserves room. A host that still answers, and managers that do not, only delay a
- * restore, while the host's other tasks are replaced at once.
+ * The restores for which the scheduler reserves room. Managers that do not answer only delay a restore. A host that
+ * answers is not lost, and may stay like that for days.
  */
 export function pendingRestores(view: StoreView, nowMs: number): PendingRestore[] {
   const restores: PendingRestore[] = [];
   const seenIds = new Set<string>();
   for (const volume of view.all("volume")) {
     const node = view.get("node", volume.home?.nodeId ?? "");
-    if (!node || !isLost(node) || seenIds.has(volume.id) || !restorePolicyOf(view, volume))
-      continue;
+    if (!node || !isLost(node) || runsUnattended(node)) continue;
+    if (seenIds.has(volume.id) || !restorePolicyOf(view, volume)) continue;
     const group = restoreGroupOf(view, volume).map((member) => withOutage(view, member, nowMs));
     for (const { id } of group) seenIds.add(id);
     const holders = group.map(({ home, outage }) => ({

@@ -106,6 +106,16 @@ describe("the reservations of restores", () => {
     assert.deepEqual(reserved("a", "wal", "b"), [undefined, undefined, undefined]);
   });
 
+  it("begin only when the host of a down node stops answering", async () => {
+    await deployOnFirst({ a: database(["a"]) });
+    for (const hostAnswers of [true, false]) {
+      const status = { state: "DOWN", addr: "", message: "", hostAnswers } as const;
+      await cluster.changeNode("n1", (node) => ({ ...node, status }));
+      await cluster.settle();
+      assert.deepEqual(reserved("a"), [hostAnswers ? undefined : "n2"]);
+    }
+  });
+
   it("hold room for a task whose restart condition is none", async () => {
     const more = { task: { ...cpus(1), restart: { condition: "RESTART_NONE" } } } as const;
     await deployOnFirst({
