@@ -8,6 +8,7 @@ import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
 import { volumeNameMatchersOf } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { listVolumes } from "../../data/volumes/list-volumes.ts";
+import { mayHaveNewerWrites } from "../../data/volumes/newer-writes.ts";
 
 /** The volumes to delete with a stack: those that it declared, unless they predate it, are external, or are shared. */
 export function volumesOwnedByStack(view: StoreView, expiry: StackExpiry): VolumeInfo[] {
@@ -36,8 +37,14 @@ export function volumesOwnedByStack(view: StoreView, expiry: StackExpiry): Volum
 
 /** The existing volumes that could later be mistaken for a new stack's own. */
 export function earlierVolumes(view: StoreView, stack: string): string[] {
+  // An expiry has deleted such a volume, except for a copy that no expiry deletes.
+  const hasExpired = ({ id }: VolumeInfo) => {
+    const volume = view.get("volume", id);
+    return volume?.home === null && volume.replaced.some(mayHaveNewerWrites);
+  };
   return listVolumes(view)
     .filter((volume) => declaredOwnerOf(volume) === stack || volume.name.startsWith(`${stack}_`))
+    .filter((volume) => !hasExpired(volume))
     .map(({ name }) => name);
 }
 
