@@ -6,6 +6,12 @@ export function isAhead(node: Node | undefined): boolean {
   return node?.history?.state === "HISTORY_AHEAD";
 }
 
+/** Whether the stored description may lack volumes that the node got in a newer state. */
+export function mayHaveUnreportedData({ history, status }: Node): boolean {
+  const hasDiverged = history?.state === "HISTORY_AHEAD" || history?.state === "HISTORY_ACCEPTED";
+  return hasDiverged && status?.state === "UNKNOWN";
+}
+
 /** The refusal of a session by a leader whose state is older than one that the node has seen. */
 export function olderStateError(text: string): ClusterError {
   return new ClusterError("FAILED_PRECONDITION", text, { details: { history: "older" } });

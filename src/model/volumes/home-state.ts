@@ -3,6 +3,7 @@ import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import type { VolumeCopy } from "../../gen/skep/VolumeCopy.ts";
 import type { VolumeHome } from "../../gen/skep/VolumeHome.ts";
+import { mayHaveUnreportedData } from "../node-history.ts";
 import { constraintsAllow } from "./allowed-nodes.ts";
 import {
   activeCopiesOf,
@@ -40,7 +41,7 @@ export type HomeChoice =
   | { readonly kind: "only"; readonly held: CopyOnNode }
   /** The user must choose between the copies or, if there are none, decide whether to restore a backup. */
   | { readonly kind: "undecided"; readonly copies: readonly CopyOnNode[] }
-  /** The data may be on one of these nodes, whose version reports no volumes. */
+  /** The data may be on one of these nodes, which have not reported their volumes. */
   | { readonly kind: "unknown"; readonly nodes: readonly Node[] };
 
 /** The state of a volume's home. */
@@ -101,6 +102,8 @@ export function chooseHome(view: VolumeView, volume: Volume, spec: TaskSpec | nu
   const copies = isPinned || isDuplicate ? nonEmpty.filter(isAllowed) : nonEmpty;
   const [held] = copies;
   if (held === undefined && volume.mayHaveBackup) return { kind: "undecided", copies };
+  const diverged = nodes.filter(mayHaveUnreportedData);
+  if (held === undefined && diverged.length > 0) return { kind: "unknown", nodes: diverged };
   if (held === undefined) return { kind: "free", empty: remaining.filter(isAllowed) };
   // If an earlier home copy was removed, any remaining copy is stale, so the user must confirm it.
   return copies.length === 1 && !volume.hadHome

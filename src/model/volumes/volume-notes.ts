@@ -3,7 +3,8 @@ import { previousVersion } from "../../base/version.ts";
 import { outdatedVersionOf } from "../../base/version-skew.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
-import { type CopyOnNode, hostnameOf } from "./copies.ts";
+import { isAhead } from "../node-history.ts";
+import { type CopyOnNode, copiesOn, hostnameOf } from "./copies.ts";
 import type { HomeChoice, HomeState } from "./home-state.ts";
 import type { VolumeView } from "./volume-view.ts";
 
@@ -17,7 +18,12 @@ export function faultNote(view: VolumeView, volume: Volume, state: HomeState): s
   if (state.kind === "outdated") return outdatedNote(volume);
   if (state.kind === "unfinished") return unfinishedNote(volume.id, state);
   const start = `${volumeNotePrefix(volume.id)} is missing on node ${volume.home?.hostname}`;
-  return `${start}: check the node's disk, ${otherCopyAdvice(volume)}`;
+  // After the swarm's state has gone back, the copy on another node may be the newest.
+  const holders = [...view.all("node")].filter((node) =>
+    copiesOn(node, volume.name).some(({ isEmpty }) => !isEmpty),
+  );
+  const elsewhere = holders.length > 0 ? `; there is a copy on ${nodeListText(holders)}` : "";
+  return `${start}: check the node's disk, ${otherCopyAdvice(volume)}${elsewhere}`;
 }
 
 /** The message for a home copy that is older than previously reported. */
@@ -45,7 +51,8 @@ export function ownDataText(name: string, project: string): string {
 export function undecidedNote({ id }: Volume, choice: HomeChoice): string | undefined {
   const advice = `choose with "skep volume use ${id} NODE", or add --empty for a new one`;
   if (choice.kind === "unknown") {
-    return `${volumeNotePrefix(id)} may be on ${nodeListText(choice.nodes)}, whose volumes are not known yet: start Skep there, ${advice}`;
+    const first = choice.nodes.some(isAhead) ? 'run "skep swarm accept-state"' : "start Skep there";
+    return `${volumeNotePrefix(id)} may be on ${nodeListText(choice.nodes)}, whose volumes are not known yet: ${first}, ${advice}`;
   }
   if (choice.kind !== "undecided") return undefined;
   const { copies } = choice;
@@ -98,7 +105,7 @@ function unreachableNote(view: VolumeView, volume: Volume): string {
 }
 
 function otherCopyAdvice(volume: Volume): string {
-  return `${backupAdvice(volume)}, or take an older or empty copy with "skep volume use ${volume.id} NODE [--empty]"`;
+  return `${backupAdvice(volume)}, or take another or an empty copy with "skep volume use ${volume.id} NODE [--empty]"`;
 }
 
 // Even if the swarm knows of no backup, the repository may have one: taken after the state from which the swarm was
