@@ -25,11 +25,8 @@ export interface UserTasks {
   readonly optional: readonly Placeholder[];
 }
 
-const blank = completeObject("task", {
-  id: "",
-  desiredState: "RUNNING",
-  status: { state: "PENDING", reason: { kind: "claim" } },
-});
+/** Made at its first use, since that loads the schema. */
+let blank: Task | undefined;
 
 /** Both lists are empty if the user is stopped, or has run to its end. */
 export function tasksToPlace(view: VolumeView, user: User): UserTasks {
@@ -47,6 +44,8 @@ export function tasksToPlace(view: VolumeView, user: User): UserTasks {
 
 /** Stands for the next task of the slot, which may not exist yet. */
 export function placeholderOf(service: Service, slot: number): Placeholder {
+  const status = { state: "PENDING", reason: { kind: "claim" } } as const;
+  blank ??= completeObject("task", { id: "", desiredState: "RUNNING", status });
   return {
     ...blank,
     ...taskOfSlot(service, slot),
