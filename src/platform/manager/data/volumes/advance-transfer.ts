@@ -23,7 +23,7 @@ import { tasksAtHome } from "./volume-tasks.ts";
 
 /** The count of consecutive failures restarts after this time without a failure. */
 const failuresForgottenMs = 60 * 60_000;
-/** The number of replaced copies from which a record forgets ordinary ones. They stay on their nodes until a prune. */
+/** The number of replaced copies from which a record forgets ordinary ones. They stay on their nodes until a user removes them. */
 const replacedMax = 32;
 
 /**
@@ -246,7 +246,7 @@ function withRestorePointKept(
   return { ...backups, restorePoint: { ...backups.restorePoint, dataId } };
 }
 
-// Drops the oldest record that does not protect newer writes. Without its record, a prune would delete such a copy.
+// Drops the oldest record that does not protect newer writes. Without its record, `status` would not name such a copy.
 function limitReplaced(copies: ReplacedCopy[]): ReplacedCopy[] {
   if (copies.length <= replacedMax) return copies;
   const dropped = copies.slice(0, -1).find((copy) => !mayHaveNewerWrites(copy));

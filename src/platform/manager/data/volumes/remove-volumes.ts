@@ -77,7 +77,8 @@ export function planExpiry(view: StoreView, ref: string): Removal {
 /**
  * Plans the removal of old, set-aside copies of volumes whose home copy (the valid one) is healthy. With `all`, also
  * removes unused volumes, unless a copy is on a node that is down and might still be using it. A copy that may have
- * writes that its replacement lacks, or that a clone reads, stays and keeps its volume from being removed.
+ * writes that its replacement lacks, or that a clone reads, stays and keeps its volume from being removed. Nor
+ * is a copy old without a record of its replacement: the swarm's state may be from before a failover.
  */
 export function planPrune(
   view: StoreView,
@@ -97,10 +98,15 @@ export function planPrune(
     if (all && isIdle && kept.length === 0 && !copies.some(({ node }) => isDown(node))) {
       return removalOf({ ...volume, home: null, hadHome: false, users: [] }, copies);
     }
-    const old = copies.filter(
+    const stale = copies.filter(
       (located) =>
         located.copy.state === "COPY_ASIDE" && !isHome(volume, located) && !kept.includes(located),
     );
+    const old = stale.filter(
+      ({ copy }) => copy.isEmpty || volume.replaced.some(({ copyId }) => copyId === copy.id),
+    );
+    for (const located of stale)
+      if (!old.includes(located)) skipped.push(removedCopyOf(volume, located));
     return old.length > 0 && usableHomeCopyOf(view, volume) ? removalOf(volume, old) : [];
   });
   return { removals, skipped };

@@ -125,11 +125,13 @@ table(
 table(
   "a prune",
   ([all, given]: [boolean, State]) =>
-    planPrune(stateWithData({ ...two, ...given }), all).removals.map(({ volume }) =>
-      volume.discardedCopyIds.join(),
-    ),
+    planPrune(
+      stateWithData({ ...two, volume: [aVolume({ replaced })], ...given }),
+      all,
+    ).removals.map(({ volume }) => volume.discardedCopyIds.join()),
   {
     "deletes a copy that is set aside": [[false, {}], ["copy2"]],
+    "spares one whose replacement has no record": [[false, { volume: [aVolume()] }], []],
     "spares an active one": [[false, { node: [aHolder(1), aHolder(2)] }], []],
     "spares all if the home is lost": [[false, { node: [aHolder(1, []), aside] }], []],
     "spares all during a transfer": [[true, { volume: [aVolume({ transfer: { id: "t" } })] }], []],
