@@ -23,6 +23,7 @@ import {
 } from "./node-info.ts";
 import { nodeWithout } from "./node-without.ts";
 import { Pipeline } from "./pipeline.ts";
+import { reservedRoomNote } from "./reservations/reserved-room-note.ts";
 import { ServiceTallies } from "./service-tallies.ts";
 import { SharedOrder } from "./shared-order.ts";
 import {
@@ -154,7 +155,7 @@ export class SchedulingPass {
     }
     set.endGroup();
     if (assignments.length === group.length) return { assignments, unplaced: [] };
-    const explanation = pipeline.explain(this.#loads);
+    const explanation = pipeline.explain(this.#loads) + reservedRoomNote(pipeline, this.#loads);
     if (requirements.key !== undefined) this.#explanations.set(requirements.key, explanation);
     return { assignments, unplaced: leaveUnplaced(group.slice(assignments.length), explanation) };
   }

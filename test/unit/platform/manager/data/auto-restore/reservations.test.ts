@@ -100,6 +100,7 @@ describe("the reservations of restores", () => {
     assert.match(forecast(), /service web lacks 1 task/);
     await setState("n1", "DOWN");
     assert.deepEqual(reserved("a", "wal", "b"), ["n2", "n2", "n3"]);
+    assert.match(await cluster.errors("web"), /room is reserved for the restore or move of a.*b/);
     await endWait();
     assert.deepEqual(nodesOf("a", "b"), ["n2", "n3"]);
     assert.match(await cluster.errors("web"), /insufficient CPUs on 2 nodes/);
