@@ -6,6 +6,7 @@ import { type Example, RestoreSim } from "../simulator/restores/restore-sim.ts";
 
 const options = { steps: 1, restores: true };
 const seedsMax = 500;
+const { "suspend not counted": suspendViolation, ...drawnMistakes } = restoreMistakes;
 
 const policy = { restoreAfterMs: 60_000, maxLossMs: 30_000 };
 const leaderStalls = (fault: "frozen daemon" | "suspend"): Example["steps"] => [
@@ -57,7 +58,19 @@ describe("automatic restores in a simulated cluster", function () {
     assert.equal(sim.world.counts.get("server started"), 1);
   });
 
-  for (const [name, violation] of Object.entries(restoreMistakes)) {
+  // Few seeds draw this, so it is an example.
+  it('fail with the bug "suspend not counted"', async () => {
+    const steps = [
+      { fault: "cut off", host: "h3", thenMs: 0 },
+      { fault: "suspend", host: "h3", forMs: 150_000, thenMs: 200_000 },
+    ] as const;
+    const example = { policy: { ...policy, maxLossMs: 3_600_000 }, steps };
+    await new RestoreSim({ seed: 1, example }).run();
+    const run = new RestoreSim({ seed: 1, example, restoreMistake: "suspend not counted" }).run();
+    await assert.rejects(run, suspendViolation);
+  });
+
+  for (const [name, violation] of Object.entries(drawnMistakes)) {
     it(`fail with the bug "${name}"`, async () => {
       await assert.rejects(async () => {
         for (let seed = 1; seed <= seedsMax; seed += 1)

@@ -63,7 +63,9 @@ gc();
 // The first wait is for the finalizer, and the second ends after the next check.
 await setTimeout(100);
 await setTimeout(1_100);
-process.stdout.write(JSON.stringify([small, youngMegabytes()]));
+// V8 doubles the young generation in steps, and a slow process gets fewer of them in one round.
+const rounds = Array.from({ length: 5 }, youngMegabytes);
+process.stdout.write(JSON.stringify([small, Math.max(...rounds)]));
 `;
 
 /** Runs a function until the process has become busy, and ends once TurboFan has compiled it. */
