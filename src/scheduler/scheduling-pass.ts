@@ -23,7 +23,7 @@ import {
 } from "./node-info.ts";
 import { nodeWithout } from "./node-without.ts";
 import { Pipeline } from "./pipeline.ts";
-import { reservedRoomNote } from "./reservations/reserved-room-note.ts";
+import { reservedRoomNote } from "./reserved-room-note.ts";
 import { ServiceTallies } from "./service-tallies.ts";
 import { SharedOrder } from "./shared-order.ts";
 import {

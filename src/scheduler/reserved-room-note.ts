@@ -1,7 +1,7 @@
-import { byText, fewNames } from "../../base/lists.ts";
-import { isPlaceholder, type NodeInfo } from "../node-info.ts";
-import { nodeWithout } from "../node-without.ts";
-import type { Pipeline } from "../pipeline.ts";
+import { byText, fewNames } from "../base/lists.ts";
+import { isPlaceholder, type NodeInfo } from "./node-info.ts";
+import { nodeWithout } from "./node-without.ts";
+import type { Pipeline } from "./pipeline.ts";
 
 /** Continues the explanation of a pending task that would fit without the reservations of volumes; otherwise "". */
 export function reservedRoomNote(pipeline: Pipeline, nodes: readonly NodeInfo[]): string {
