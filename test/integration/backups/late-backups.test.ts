@@ -47,7 +47,8 @@ describe("a host that is cut off during a backup, and still reaches the reposito
   before(async () => {
     site = await BackupCluster.create();
     await site.setRepository();
-    await site.createService(site.large, "skep.backup.keep=1");
+    // A schedule would repeat the abandoned backup on the new node, at a time that the test does not control.
+    await site.createService(site.large, "skep.backup=off", "skep.backup.keep=1");
     writeFileSync(site.dataOf(site.large, "mark"), "restored");
     await volume("backup", "data");
     restoredId = must((await ids())[0], "a backup");

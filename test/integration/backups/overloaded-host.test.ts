@@ -24,9 +24,9 @@ describe("a backup on an overloaded host", function () {
     if ((await tryCommand("chrt", ["--rr", "1", "true"])).exitCode !== 0) this.skip();
     cluster = await TestCluster.create({ managers: 1, images: [scriptImage] });
     await cluster.first.stop();
-    // Each jail of a pass begins with setpriv, so this one records the scheduling policies.
+    // Each jail of a pass begins with setpriv, so this one records their scheduling policies. restic uses it too.
     const { PATH } = process.env;
-    const recorder = `#!/bin/sh\nchrt --pid $$ >> ${at("policies")}\nPATH=${PATH} exec setpriv "$@"\n`;
+    const recorder = `#!/bin/sh\ncase "$*" in *" --net sh "*) chrt --pid $$ >> ${at("policies")};; esac\nPATH=${PATH} exec setpriv "$@"\n`;
     mkdirSync(at("bin"));
     writeFileSync(at("bin/setpriv"), recorder, { mode: 0o755 });
     await cluster.first.start(["env", `PATH=${at("bin")}:${PATH}`, "taskset", ...onOneCpu]);
