@@ -1,7 +1,6 @@
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { stackOfSpec } from "../../model/releases.ts";
-import { atLeast } from "../../model/task-state.ts";
 import { isDown } from "../../model/volumes/copies.ts";
 import type { VolumeView } from "../../model/volumes/volume-view.ts";
 import type { StoreEvent } from "../../store/objects.ts";
@@ -9,7 +8,13 @@ import { countsAsReplica, isSameSlot, type NodeInfo, NodeLoad, usageOf } from ".
 import { Pipeline } from "../pipeline.ts";
 import { chooseGeneric } from "../scheduling-pass.ts";
 import { ServiceTallies } from "../service-tallies.ts";
-import { storedTasksOf, tasksToPlace, type User, type UserTasks } from "./user-tasks.ts";
+import {
+  storedTasksOf,
+  tasksToPlace,
+  type User,
+  type UserTasks,
+  waitsForNode,
+} from "./user-tasks.ts";
 
 // A volume's reservation holds room on a node for the tasks that will follow the volume there (decision 0230).
 
@@ -21,7 +26,10 @@ export function reservedNodeIdOf(view: VolumeView, volume: Volume): string {
   if (transfer !== null) return transfer.id === transferId ? nodeId : "";
   if (transferId === "") return nodeId;
   if (home?.nodeId !== nodeId) return ""; // The transfer was cancelled.
-  return home.isNew || usersOf(view, volume).some((user) => isWaiting(view, user)) ? nodeId : "";
+  return home.isNew ||
+    usersOf(view, volume).some((user) => storedTasksOf(view, user).some(waitsForNode))
+    ? nodeId
+    : "";
 }
 
 /** The nodes with their reservations counted like tasks. */
@@ -115,11 +123,4 @@ function usersOf(view: VolumeView, { users }: Volume): User[] {
     const service = isCurrent ? view.byName("service", name) : undefined;
     return service ? { service, slot } : [];
   });
-}
-
-function isWaiting(view: VolumeView, user: User): boolean {
-  return storedTasksOf(view, user).some(
-    ({ status, desiredState }) =>
-      !atLeast(status?.state ?? "NEW", "ASSIGNED") && !atLeast(desiredState, "SHUTDOWN"),
-  );
 }

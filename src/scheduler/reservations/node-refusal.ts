@@ -11,11 +11,17 @@ import { acceptsTasks, isUp } from "../filters/ready.ts";
 import { nodeInfoOf } from "../node-info.ts";
 import { Pipeline } from "../pipeline.ts";
 import { reservedTasksOf, reservingVolumes, withRoomHeld } from "./held-room.ts";
-import { isTaskOf, placeholderOf, tasksToPlace, type User } from "./user-tasks.ts";
+import {
+  isTaskOf,
+  placeholderOf,
+  restartingTasksOn,
+  tasksToPlace,
+  type User,
+} from "./user-tasks.ts";
 
 /**
  * Why the scheduler would not place the users' required tasks on the node, if their volumes were there; "" if it would.
- * The room that is reserved for other volumes is taken.
+ * The room that is reserved for other volumes is taken, and so is that of a task that is being restarted.
  */
 export function nodeRefusal(view: VolumeView, users: readonly User[], node: Node): string {
   const host = hostnameOf(node);
@@ -24,7 +30,7 @@ export function nodeRefusal(view: VolumeView, users: readonly User[], node: Node
   const isOther = (task: Task) => !users.some((user) => isTaskOf(user, task));
   const reserved = reservedTasksOf(view, reservingVolumes(view).get(node.id) ?? []).required;
   let info = withRoomHeld(nodeInfoOf(node, view.tasksOfNode(node.id).filter(isOther)), {
-    required: reserved.filter(isOther),
+    required: [...reserved, ...restartingTasksOn(view, node.id)].filter(isOther),
     optional: [],
   });
   for (const user of users) {

@@ -10,6 +10,7 @@ import { taskOfSlot } from "../../model/volumes/task-volumes.ts";
 import type { VolumeView } from "../../model/volumes/volume-view.ts";
 import { completeObject } from "../../store/object-codecs.ts";
 import type { Placeholder } from "../node-info.ts";
+import { lastPlaced } from "../volumes/anchor.ts";
 
 /** A service that mounts a volume. `slot` is 0 unless each slot has its own volume. */
 export interface User {
@@ -55,6 +56,25 @@ export function placeholderOf(service: Service, slot: number): Placeholder {
     ...(blocksMetadata(service) && { blocksMetadata: true }),
     isPlaceholder: true,
   };
+}
+
+/** Stands for the replicas that have ended on the node, and whose successors have no node yet. */
+export function restartingTasksOn(view: VolumeView, nodeId: string): Placeholder[] {
+  return view.tasksOfNode(nodeId).flatMap((task) => {
+    const service = view.get("service", task.serviceId);
+    if (!service || isJob(service) || task.slot === 0 || !isTerminal(task.status?.state ?? "NEW"))
+      return [];
+    const next = view.tasksOfSlot(service.id, task.slot).find(waitsForNode);
+    const isRestarting = next
+      ? lastPlaced(view, next)?.id === task.id
+      : task.desiredState === "RUNNING";
+    return isRestarting ? placeholderOf(service, task.slot) : [];
+  });
+}
+
+/** Whether the task should run, and has not been assigned. */
+export function waitsForNode({ status, desiredState }: Task): boolean {
+  return !atLeast(status?.state ?? "NEW", "ASSIGNED") && !atLeast(desiredState, "SHUTDOWN");
 }
 
 /** The tasks of a user, including its history. */

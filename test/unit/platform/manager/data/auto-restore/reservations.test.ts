@@ -117,6 +117,23 @@ describe("the reservations of restores", () => {
     }
   });
 
+  it("leave a replica its room when it crashes on a healthy node", async () => {
+    await deployOnFirst({ a: database(["a"]) });
+    const placement = { constraints: ["node.hostname!=n1"] };
+    await cluster.deploy("web", {
+      replicated: { replicas: 2 },
+      task: { ...stateless.task, placement },
+    });
+    await setState("n1", "DOWN");
+    const before = nodesOf("web");
+    await cluster.memory.store.update((tx) => {
+      const task = must(cluster.tasksOf("web")[0], "a task");
+      tx.update("task", { ...task, status: task.status && { ...task.status, state: "FAILED" } });
+    });
+    await cluster.settle();
+    assert.deepEqual([reserved("a"), nodesOf("web")], [[""], before]);
+  });
+
   it("hold room for a task whose restart condition is none", async () => {
     const more = { task: { ...cpus(1), restart: { condition: "RESTART_NONE" } } } as const;
     await deployOnFirst({
