@@ -20,9 +20,10 @@ export function faultNote(view: VolumeView, volume: Volume, state: HomeState): s
   const start = `${volumeNotePrefix(volume.id)} is missing on node ${volume.home?.hostname}`;
   // After the swarm's state has gone back, the copy on another node may be the newest.
   const holders = [...view.all("node")].filter((node) =>
-    copiesOn(node, volume.name).some(({ isEmpty }) => !isEmpty),
+    copiesOn(node, volume.name).some(({ state, isEmpty }) => state === "COPY_ACTIVE" && !isEmpty),
   );
-  const elsewhere = holders.length > 0 ? `; there is a copy on ${nodeListText(holders)}` : "";
+  const elsewhere =
+    holders.length > 0 ? `; a copy that was not replaced is on ${nodeListText(holders)}` : "";
   return `${start}: check the node's disk, ${otherCopyAdvice(volume)}${elsewhere}`;
 }
 

@@ -77,8 +77,7 @@ export function planExpiry(view: StoreView, ref: string): Removal {
 /**
  * Plans the removal of old, set-aside copies of volumes whose home copy (the valid one) is healthy. With `all`, also
  * removes unused volumes, unless a copy is on a node that is down and might still be using it. A copy that may have
- * writes that its replacement lacks, or that a clone reads, stays and keeps its volume from being removed. Nor
- * is a copy old without a record of its replacement: the swarm's state may be from before a failover.
+ * writes that its replacement lacks, or that a clone reads, stays and keeps its volume from being removed.
  */
 export function planPrune(
   view: StoreView,
@@ -91,22 +90,22 @@ export function planPrune(
     const { volume, copies } = findCopies(view, ref, services);
     if (volume.transfer !== null || copies.length === 0) return [];
     const isIdle = useOfVolume(view, volume, copies, services) === undefined;
-    const newerIds = volume.replaced.filter(mayHaveNewerWrites).map(({ copyId }) => copyId);
-    const newer = copies.filter(({ copy }) => newerIds.includes(copy.id));
+    const newer = copies.filter((located) => {
+      const { id, state, isEmpty } = located.copy;
+      const record = volume.replaced.find(({ copyId }) => copyId === id);
+      if (record) return mayHaveNewerWrites(record);
+      // The swarm's state may be from before the failover that has set it aside.
+      return state === "COPY_ASIDE" && !isEmpty && !isHome(volume, located);
+    });
     skipped.push(...newer.map((located) => removedCopyOf(volume, located)));
     const kept = copies.filter((it) => newer.includes(it) || cloneReading(view, idsOf([it])));
     if (all && isIdle && kept.length === 0 && !copies.some(({ node }) => isDown(node))) {
       return removalOf({ ...volume, home: null, hadHome: false, users: [] }, copies);
     }
-    const stale = copies.filter(
+    const old = copies.filter(
       (located) =>
         located.copy.state === "COPY_ASIDE" && !isHome(volume, located) && !kept.includes(located),
     );
-    const old = stale.filter(
-      ({ copy }) => copy.isEmpty || volume.replaced.some(({ copyId }) => copyId === copy.id),
-    );
-    for (const located of stale)
-      if (!old.includes(located)) skipped.push(removedCopyOf(volume, located));
     return old.length > 0 && usableHomeCopyOf(view, volume) ? removalOf(volume, old) : [];
   });
   return { removals, skipped };

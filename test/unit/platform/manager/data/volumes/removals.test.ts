@@ -136,6 +136,7 @@ table(
     "spares all if the home is lost": [[false, { node: [aHolder(1, []), aside] }], []],
     "spares all during a transfer": [[true, { volume: [aVolume({ transfer: { id: "t" } })] }], []],
     "of all deletes an unused volume": [[true, {}], ["copy1,copy2"]],
+    "of all spares one with such a copy": [[true, { volume: [aVolume()] }], []],
     "of all spares the home of a service": [[true, named], ["copy2"]],
     "of all spares a volume whose node is down": [[true, { node: [aHolder(1, [{}], down)] }], []],
     "of all passes over a record without copies": [[true, { node: [] }], []],
