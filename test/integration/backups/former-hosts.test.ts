@@ -70,6 +70,7 @@ describe("the host of a volume whose node is down", function () {
       mkdirSync(fileOn(first, name, "base"));
       writeFileSync(fileOn(first, name, "base/täble"), randomBytes(3 * 2 ** 20));
       writeFileSync(fileOn(first, name, "base.conf"), "");
+      execFileSync("mkfifo", [fileOn(first, name, "pipe")]);
       linkSync(fileOn(first, name, "base/täble"), fileOn(first, name, "link"));
       writeFileSync(fileOn(first, name, "wal"), "begin ");
     }

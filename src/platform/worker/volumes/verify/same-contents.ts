@@ -19,7 +19,7 @@ export async function hasSameContents(
   const saved = filesOf(archive);
   for await (const line of linesOf(manifestOf(folder, signal))) {
     const [path, mode, , , size] = JSON.parse(splitLine(line)[0]) as Entry;
-    if ((mode & constants.S_IFMT) !== constants.S_IFREG) continue;
+    if ((mode & constants.S_IFMT) !== constants.S_IFREG || size === 0) continue;
     const { value: entry } = await saved.next();
     const location = Buffer.concat([Buffer.from(`${folder}/`), Buffer.from(path, "latin1")]);
     const name = encodePath(entry?.header.name ?? "").toString("latin1");
@@ -31,8 +31,10 @@ export async function hasSameContents(
   return true;
 }
 
+// Empty files have no content to compare, and restic 0.14 writes named pipes as such.
 async function* filesOf(archive: AsyncIterable<Buffer>) {
-  for await (const entry of readTar(archive)) if (entry.header.type === "file") yield entry;
+  for await (const entry of readTar(archive))
+    if (entry.header.type === "file" && entry.header.size > 0) yield entry;
 }
 
 async function hasContent(location: Buffer, content: AsyncIterable<Buffer>): Promise<boolean> {
