@@ -98,8 +98,9 @@ export class NodeTasks {
       checkpoint,
       assigned: () => this.#set,
       save: (next) => this.#logFailure(this.#store.saveCheckpoint(next)),
-      keepData: async (taskIds) => {
+      removeKeepingData: async (taskIds) => {
         for (const id of taskIds) await this.#core.volumes.disown(containerIdOf(id));
+        await Promise.all(taskIds.map((id) => this.executor.withdraw(id)));
       },
     });
   }
@@ -134,7 +135,7 @@ export class NodeTasks {
     for (const { kind, id } of deltas) {
       if (kind !== "task") continue;
       const task = set.task.get(id);
-      if (task === undefined) this.executor.withdraw(id);
+      if (task === undefined) void this.executor.withdraw(id);
       else this.executor.assign(task);
     }
     if (session?.aborted === false) this.adoptionChecks.reconcile(set.task);

@@ -16,8 +16,8 @@ export interface HistoryGuardDeps {
   readonly assigned: () => AssignmentSet;
   /** Stores the checkpoint no later than the assignments that are applied after it. */
   readonly save: (checkpoint: number) => void;
-  /** Makes the anonymous volumes of these tasks outlive them. */
-  readonly keepData: (taskIds: readonly string[]) => Promise<void>;
+  /** Removes these tasks, but not their anonymous volumes. */
+  readonly removeKeepingData: (taskIds: readonly string[]) => Promise<void>;
 }
 
 /** Why this node has no session although a leader answers. */
@@ -77,9 +77,10 @@ export class HistoryGuard {
   ): Promise<void> {
     const session = this.#session;
     if (session === undefined || Number(message.resultsIn) <= session.covers) return;
-    const { assigned, keepData } = this.#deps;
+    const { assigned, removeKeepingData } = this.#deps;
     // A session's first message is the complete set. The checkpoint ends the acceptance, so the data is kept first.
-    if (session.isAccepted) await keepData(tasksMissingFrom(message, assigned()));
+    // The leader does not know these tasks, and so may have given their addresses and volumes to others.
+    if (session.isAccepted) await removeKeepingData(tasksMissingFrom(message, assigned()));
     else if (!changesWork(message, assigned())) return;
     const { checkpoint, covers } = await request();
     this.#session = { isAccepted: false, covers };

@@ -35,13 +35,12 @@ export class Executor {
   }
 
   /** Stops and removes a task. */
-  withdraw(taskId: string): void {
+  async withdraw(taskId: string): Promise<void> {
     const runner = this.#runners.get(taskId);
     if (runner === undefined) return;
-    void runner.remove().then(() => {
-      this.#runners.delete(taskId);
-      this.#deps.onRemoved(taskId);
-    });
+    await runner.remove();
+    this.#runners.delete(taskId);
+    this.#deps.onRemoved(taskId);
   }
 
   /** Shows in the task's status what it is waiting for. An empty note clears that. */

@@ -50,6 +50,13 @@ describe("the only manager, reverted to a snapshot at its old address", function
     await eventually(`the row of ${name}`, () => filesNamed(name).length === 1);
   }
 
+  function takeSnapshot(): void {
+    rmSync(`${root()}.snapshot`, { recursive: true, force: true });
+    manager.signal("SIGSTOP");
+    execFileSync("cp", ["-a", root(), `${root()}.snapshot`]);
+    manager.signal("SIGCONT");
+  }
+
   /** The manager writes on while the worker is frozen, so that its log is longer than the one that the worker saw. */
   async function revert(): Promise<void> {
     worker.signal("SIGSTOP");
@@ -73,9 +80,7 @@ describe("the only manager, reverted to a snapshot at its old address", function
     const script = 'echo "v$VERSION" >> /data/versions; exec sleep 600';
     await createService(manager, "db", { script, mounts, on: worker });
     await untilTasks(manager, "db", 1);
-    manager.signal("SIGSTOP");
-    execFileSync("cp", ["-a", root(), `${root()}.snapshot`]);
-    manager.signal("SIGCONT");
+    takeSnapshot();
   });
 
   after(async () => {
@@ -128,5 +133,25 @@ describe("the only manager, reverted to a snapshot at its old address", function
     });
     await eventually("the older version", () => versions().at(-2) === "v");
     assert.deepEqual([await workerState(), filesNamed("last").length], ["ready", 1]);
+  });
+
+  it("starts a new task whose address a forgotten task still has", async () => {
+    const run = (line: string) => skep(manager, ...line.split(" "));
+    await run("network create --driver=overlay net");
+    // The forgotten task outlasts the preparation of its successor.
+    await run(
+      "service update --no-resolve-image --network-add=net --stop-signal=SIGCONT --stop-grace-period=5s db",
+    );
+    takeSnapshot();
+    await setVersion(4);
+    await eventually("the upgrade", () => versions().includes("v4"));
+    const served = versions().slice(0, -1);
+    await revert();
+    await untilHeld();
+    await setVersion(5);
+    await run("swarm accept-state");
+    await eventually("the new version", () => versions().includes("v5"));
+    assert.deepEqual(versions(), [...served, "v5", ""]);
+    assert.doesNotMatch(await run("service ps db"), /Rejected/);
   });
 });

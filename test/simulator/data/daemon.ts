@@ -207,7 +207,7 @@ export class SimDaemon {
     if (set.isComplete) this.agent.follow([...set.volume.values()]);
     for (const { id } of deltas.filter(({ kind }) => kind === "task")) {
       const task = set.task.get(id);
-      if (task === undefined) this.#executor.withdraw(id);
+      if (task === undefined) void this.#executor.withdraw(id);
       else this.#executor.assign(task);
     }
   }

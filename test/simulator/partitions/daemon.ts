@@ -113,7 +113,7 @@ export class SimDaemon implements SessionListener {
       save(checkpoint) {
         host.checkpoint = checkpoint;
       },
-      async keepData(taskIds) {
+      async removeKeepingData(taskIds) {
         for (const id of taskIds) host.keptData.add(id);
       },
     });

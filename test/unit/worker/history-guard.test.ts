@@ -34,7 +34,7 @@ function opened(history: NodeHistory | null = { checkpoint: 7, state: "HISTORY_S
     checkpoint: 7,
     assigned: () => set,
     save: (checkpoint) => steps.push(`save ${checkpoint}`),
-    keepData: async (ids) => void steps.push(`keep ${ids}`),
+    removeKeepingData: async (ids) => void steps.push(`keep ${ids}`),
   });
   guard.onOpened({ node: aNode({ history }) });
   const admit = (message: AssignmentsMessage) =>

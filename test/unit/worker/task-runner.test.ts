@@ -356,8 +356,8 @@ describe("Executor", () => {
     const { executor, removed } = make(new FakeController("wait"));
     executor.assign(assigned("RUNNING"));
     await settle();
-    executor.withdraw("task1");
-    executor.withdraw("other");
+    void executor.withdraw("task1");
+    void executor.withdraw("other");
     await settle();
     assert.deepEqual(executor.tasks(), []);
     assert.deepEqual(removed, ["task1"]);
