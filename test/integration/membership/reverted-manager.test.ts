@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
+import { randomUUID } from "node:crypto";
 import { globSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
@@ -66,7 +67,7 @@ describe("the only manager, reverted to a snapshot at its old address", function
     await manager.start();
     await eventually("a leader", () => nodesOf(manager).catch(() => false));
     for (let at = 0; at < 150; at += 1)
-      await call(manager, "POST", "/configs/create", { Name: `c${at}`, Data: "eA==" });
+      await call(manager, "POST", "/configs/create", { Name: randomUUID(), Data: "eA==" });
     worker.signal("SIGCONT");
   }
 
@@ -135,7 +136,7 @@ describe("the only manager, reverted to a snapshot at its old address", function
     assert.deepEqual([await workerState(), filesNamed("last").length], ["ready", 1]);
   });
 
-  it("starts a new task whose address a forgotten task still has", async () => {
+  it("starts no older spec, although a forgotten task still has the address of the new one", async () => {
     const run = (line: string) => skep(manager, ...line.split(" "));
     await run("network create --driver=overlay net");
     // The forgotten task outlasts the preparation of its successor.

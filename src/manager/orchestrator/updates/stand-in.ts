@@ -37,6 +37,9 @@ import { isStartFirst } from "../update-settings.ts";
 import { isPaused, isRollback, isUpdating } from "../update-status.ts";
 import { createCopy } from "./old-tasks.ts";
 
+/** The time that the scheduler gets to use a node which has just accepted an older state. */
+const rejoinMs = 10_000;
+
 /**
  * Returns the old task whose spec the slot falls back to until a newer spec takes over: the last one that was started.
  * With stop-first there is no fallback once a newer spec has started, because it may have migrated the data.
@@ -99,6 +102,10 @@ export function planStandIn(
   if (next?.desiredState === "RUNNING" && !isStartFirst(service)) return undefined;
   const isOldStillStopping = !hasEnded(old) && !isOnDownNode(old, nodes);
   if (isOldStillStopping) return [];
+  // Such a node reports the end of a task that a lost history has replaced, before the successor is placed there.
+  const isRejoining = nodes.get(old.nodeId)?.history?.state === "HISTORY_ACCEPTED";
+  const placedByMs = observedAtMs(old) + rejoinMs;
+  if (isRejoining && placedByMs > context.nowMs) return [{ kind: "wakeAt", atMs: placedByMs }];
   // Also apply the restart delay while the successor is being prepared, since most become ready within that time.
   const waits = endedByItself(old) || isNextPreparing;
   const sinceMs = endedByItself(old) ? observedAtMs(old) : createdAtMs(next ?? old);
