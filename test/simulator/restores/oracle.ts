@@ -184,7 +184,9 @@ export class Oracle {
     const mostManagers = (test: (manager: Host) => boolean) =>
       [...this.#known.managerSets].every((set) => isMajority(set.split(","), world, test));
     const promises = ({ name, pause }: Host) => !pause && network.connects(home.name, name);
-    streaks.promised.update(network.isReliable && !home.pause && mostManagers(promises), stepMs);
+    // After a stall, promises cannot prove that no restore has happened. Only a leader can.
+    const hasStalled = home.pause || [...home.servers].some(({ pausedBy }) => pausedBy);
+    streaks.promised.update(network.isReliable && !hasStalled && mostManagers(promises), stepMs);
     const { leader } = world;
     const reachesLeader = leader !== undefined && network.connects(home.name, leader.name);
     const isLeaderFrozen = leader !== home && leader?.pause !== undefined;
