@@ -136,3 +136,8 @@ function withRecord<S extends ClassifiableSpec>(
   const database = image ? { ...fields, image, _image: "image" as const } : fields;
   return { ...spec, task: { ...spec.task, database, _database: "database" } };
 }
+
+/** The value of the label that declares whether the service is a database. The service's wins over the container's. */
+export function databaseLabelOf(spec: ServiceSpec | null | undefined): string | undefined {
+  return databaseLabelIn({ ...spec?.task?.container?.labels, ...spec?.annotations?.labels });
+}

@@ -10,7 +10,7 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
-import { databaseOf } from "../database.ts";
+import { databaseLabelOf, databaseOf } from "../database.ts";
 import { hasFeature, persistentFolders } from "../features/features.ts";
 import { heldImagesOf } from "../images/held-images.ts";
 import {
@@ -119,7 +119,8 @@ function expectedDatabaseData(view: VolumeView, service: DataOwner): FoundManage
   const { usesAnonymousVolume, isDirectoryExplicit } = databaseOf(service.spec);
   if (!service.spec?.replicated || !usesAnonymousVolume) return [];
   // With Swarm semantics, a program that may be no server, such as mongos, fails over until it has written.
-  if (!isDirectoryExplicit && !hasComposeSemantics(service.spec.task)) return [];
+  const isServer = isDirectoryExplicit || databaseLabelOf(service.spec) === "true";
+  if (!isServer && !hasComposeSemantics(service.spec.task)) return [];
   const isPlaced = ({ status, desiredState }: Task) =>
     status !== null &&
     atLeast(status.state, "ASSIGNED") &&

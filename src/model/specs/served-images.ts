@@ -1,9 +1,8 @@
-import { databaseLabelIn } from "../../api/syntax/database.ts";
 import { isSameReference } from "../../api/syntax/image-reference.ts";
 import { imageLabel } from "../../api/syntax/stack-label.ts";
 import type { ServedImage } from "../../gen/skep/ServedImage.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
-import { withDatabaseClassification } from "../database.ts";
+import { databaseLabelOf, withDatabaseClassification } from "../database.ts";
 import { withImage } from "../images/followed-tag.ts";
 import { imageKey } from "../images/image-key.ts";
 import { servedImageOf, usesSameFiles, type VolumePaths } from "./served-files.ts";
@@ -86,8 +85,7 @@ export function withServedImage(
 
 /** Whether the spec's label says that it is no database, so that any of its images can read its files. */
 export function allowsAnyImage(spec: ServiceSpec | null | undefined): boolean {
-  const labels = { ...spec?.task?.container?.labels, ...spec?.annotations?.labels };
-  return databaseLabelIn(labels) === "false";
+  return databaseLabelOf(spec) === "false";
 }
 
 export function hasSameImage(a: ServiceSpec | null | undefined, b: ServiceSpec): boolean {

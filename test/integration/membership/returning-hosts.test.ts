@@ -126,35 +126,21 @@ describe("hosts that return", function () {
     assert.deepEqual(await pidsOn(manager, Object.keys(replaced)), replacements);
   });
 
-  it("return a database to its anonymous volume, and keep and name that of its replacement", async () => {
-    await run("swarm update --task-history-limit 0");
+  it("find a database on its anonymous volume, although the leader never learned of its first write", async () => {
     await createAvoiding("h1", {
       db: ["--mount=type=volume,target=/data", "--label=skep.database=true"],
     });
-    const write = async (daemon: TestDaemon, text: string) =>
-      skep(
-        daemon,
-        "exec",
-        (await containerOn(daemon, "db")).id,
-        "sh",
-        "-c",
-        `echo ${text} >/data/rows`,
-      );
-    await write(worker, "earlier");
+    const { id, pid } = await containerOn(worker, "db");
     await worker.host.partition();
-    await untilSpread("db", "1,1");
-    await write(manager, "later");
+    await skep(worker, "exec", id, "sh", "-c", "echo first >/data/rows");
+    await eventually("the wait for the volume", async () =>
+      /is on node h2, which is down/.test(await run("service ps --no-trunc db")),
+    );
     await worker.host.heal();
+    await converged("db", 1);
     await untilSpread("db", "0,1");
-    const original = await containerOn(worker, "db");
-    assert.equal(readFileSync(`/proc/${original.pid}/root/data/rows`, "utf8"), "earlier\n");
-    await run("service scale db=1");
-    const { stdout } = await manager.skep("status");
-    const id = must(/"skep inspect (\w+)"/.exec(stdout)?.[1], stdout);
-    const folder = await skep(manager, "inspect", "-f", "{{range .Mounts}}{{.Source}}{{end}}", id);
-    assert.equal(readFileSync(join(folder.trim(), "rows"), "utf8"), "later\n");
-    await run("service rm db");
-    await eventually("its removal", async () => (await manager.skep("inspect", id)).exitCode !== 0);
+    assert.equal((await containerOn(worker, "db")).pid, pid);
+    assert.equal(readFileSync(`/proc/${pid}/root/data/rows`, "utf8"), "first\n");
   });
 
   for (const [role, dbHost, appHost] of [
