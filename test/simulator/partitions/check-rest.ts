@@ -40,10 +40,15 @@ export function whyNotAtRest(witness: Witness): string | undefined {
   const crashed = witness.ground.runs.flatMap((run) =>
     run.lackedDependency ? run.task.serviceId : [],
   );
-  const problem = problemsOf(witness).find(
-    ({ objectId, kind }) =>
-      !short.has(objectId) && !crashed.includes(objectId) && kind !== "elections",
-  );
+  // Only the user can give up a removed node's volume, or a copy from before a failover.
+  const volume = view.get("volume", volumeName);
+  const needsUser = volume?.home && !witness.isMember(volume.home.nodeId);
+  const problem = problemsOf(witness)
+    .filter(({ id, kind }) => kind !== "volume" || !(needsUser || id.includes("newer-writes")))
+    .find(
+      ({ objectId, kind }) =>
+        !short.has(objectId) && !crashed.includes(objectId) && kind !== "elections",
+    );
   return problem ? `a problem is left: ${problem.text}` : findDuplicateAllocation(view);
 }
 
@@ -59,7 +64,12 @@ function expectedOf(witness: Witness, { id, spec }: Service): { least: number; m
   const spent = ground.runs.filter(
     ({ task, end }) => task.serviceId === id && end && !witness.mustRecover(task),
   );
-  const empty = new Set(spent.map(({ task }) => slotName(task))).size;
+  // Such a task is not replaced even if its node went down before it could start it.
+  const unstarted = view
+    .tasksOfService(id)
+    .filter((task) => task.spec?.restart?.condition === "RESTART_NONE" && task.nodeId !== "")
+    .filter((task) => !shouldRun(task) && !ground.runs.some((run) => run.task.id === task.id));
+  const empty = new Set([...spent.map(({ task }) => task), ...unstarted].map(slotName)).size;
   return { least: Math.min(most - empty, roomFor(spec?.task?.placement, activeHosts)), most };
 }
 
