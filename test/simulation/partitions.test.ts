@@ -81,6 +81,7 @@ describe("partial failures in a simulated cluster", function () {
   for (const [from, name] of [
     [99, "give a task the memory back that replacements have taken"],
     [145, "let a replica move back whose first attempt has lost its room to another task"],
+    [735, "let a replica reclaim its room from a restarted task that fits elsewhere"],
     [366, "let replicas swap back between two full nodes"],
     [46, "keep the newer tasks when the only manager returns to a snapshot with memory"],
     [370, "let a node forget the address of a clone that is gone"],

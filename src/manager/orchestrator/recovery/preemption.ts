@@ -2,6 +2,7 @@ import type { Node } from "../../../gen/skep/Node.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { sameTaskRequirements } from "../../../model/specs/same-specs.ts";
 import { constraintsAllow } from "../../../model/volumes/allowed-nodes.ts";
+import { mayHaveStorage } from "../../../model/volumes/task-volumes.ts";
 import { isOnVolumeHome } from "../../../model/volumes/tracking.ts";
 import type { PinnedTask } from "../../../scheduler/filters/pin.ts";
 import { acceptsTasks } from "../../../scheduler/filters/ready.ts";
@@ -51,7 +52,7 @@ export function lacksCapacity(task: Task): boolean {
 /**
  * Reclaims a slot's previous capacity on a node from the tasks that were placed there since. A pinned task (one that
  * can run on no other node) may always preempt. An unpinned task may preempt only on its origin (its node before a
- * failover), and only victims that lose nothing by it. While its predecessor still runs, it may preempt only in a swap.
+ * failover), and only victims that can return or go elsewhere. While its predecessor still runs, it may preempt only in a swap.
  * New services, and those that request more than before, never preempt. Returns undefined if the task must wait.
  */
 export function planPreemption(view: StoreView, task: Task, nowMs: number): Preemption | undefined {
@@ -88,10 +89,20 @@ export function planPreemption(view: StoreView, task: Task, nowMs: number): Pree
   const pipeline = new Pipeline(pinned);
   const nodeAfterEvicting = (victims: readonly Task[]) =>
     nodeWithout(info, (holder) => !countsAsReplica(holder) || victims.includes(holder));
-  // A holder is a task that currently holds resources or ports on the node.
+  // A holder is a task that currently holds resources or ports on the node. Of those that came after the slot was lost,
+  // only one may have to leave, because two could count on the same room elsewhere.
+  const newcomer = info.holders.find(
+    (holder) =>
+      pinnedNodeId === undefined &&
+      isPreemptible(holder, node) &&
+      tookPlaceOf(holder, predecessor, task) &&
+      pipeline.fits(nodeAfterEvicting([holder])) &&
+      canRunElsewhere(view, holder),
+  );
   const mustYield = (holder: Task): boolean => {
     const isHolderPinned = isOnVolumeHome(view, holder) || pinnedNodeOf(view, holder) !== undefined;
-    if (pinnedNodeId === undefined) return !isHolderPinned && losesNothing(view, holder);
+    if (pinnedNodeId === undefined)
+      return !isHolderPinned && (losesNothing(view, holder) || holder === newcomer);
     if (!isHolderPinned) return isDisplaced(holder) || tookPlaceOf(holder, predecessor, task);
     // Both tasks are pinned here. The waiting slot wins only if it ran here before and the holder's slot did not.
     return (
@@ -174,6 +185,18 @@ function tookPlaceOf(holder: Task, ended: Task, successor: Task): boolean {
 function losesNothing(view: StoreView, task: Task): boolean {
   const origin = view.get("node", task.origin?.nodeId ?? "");
   return isDisplaced(task) && (!hasStarted(task) || (origin !== undefined && acceptsTasks(origin)));
+}
+
+/** Whether the task is new to its node, keeps no data there, and fits on another node now. */
+function canRunElsewhere(view: StoreView, task: Task): boolean {
+  if (mayHaveStorage(task.spec) || placedBefore(view, task).at(-1)?.nodeId === task.nodeId)
+    return false;
+  const pipeline = new Pipeline(task);
+  return [...view.all("node")].some(
+    (node) =>
+      node.id !== task.nodeId &&
+      pipeline.fits(withReservationsOn(view, nodeInfoOf(node, view.tasksOfNode(node.id)))),
+  );
 }
 
 function isMovingAway(view: StoreView, task: Task): boolean {

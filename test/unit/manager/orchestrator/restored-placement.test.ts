@@ -281,6 +281,14 @@ table(
       { others: [intruder(1, 5)], task: returning },
       undefined,
     ],
+    "then preempts a newcomer that fits elsewhere": [
+      { others: [intruder(1, 5, { origin: null })], task: returning, origin: {} },
+      ["interrupt old1", "node1"],
+    ],
+    "then spares a newcomer that fits nowhere else": [
+      { others: [intruder(1, 5, { origin: null })], task: returning },
+      undefined,
+    ],
     "then preempts one that has not started": [
       { others: [intruder(1, 5, seen("READY"))], task: returning },
       ["interrupt old1", "node1"],
