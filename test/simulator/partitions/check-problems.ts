@@ -51,8 +51,9 @@ export class ProblemCheck {
       ground.runs.some(({ host, end, task }) => host === one && !end && !task.jobIteration);
     for (const peer of ground.names) {
       if (ground.passes("large data", name, peer) || !witness.isInTouch(peer, 0)) continue;
-      if (isUsed(peer))
-        this.#expect("data path", [name, peer], isUsed(name) ? nameMs : nameOneSidedMs);
+      // A path that loses small packets too has a new fault, whose time begins then.
+      const what = ground.passes("data", name, peer) ? "narrow data path" : "data path";
+      if (isUsed(peer)) this.#expect(what, [name, peer], isUsed(name) ? nameMs : nameOneSidedMs);
     }
   }
 
