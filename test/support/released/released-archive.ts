@@ -70,7 +70,9 @@ export async function checkArchive(manager: TestDaemon): Promise<void> {
 export async function checkRestoreIsPlanned(manager: TestDaemon): Promise<void> {
   const outlook = async () => {
     const { stdout } = await manager.skep("status");
-    return /volume archive_rows is on node h2.*?(Skep will [^\n]*)/s.exec(stdout)?.[1];
+    const text = /volume archive_rows is on node h2.*?(Skep will [^\n]*)/s.exec(stdout)?.[1];
+    // The node is named once the scheduler's next pass has reserved it.
+    return text?.startsWith("Skep will restore it,") ? undefined : text;
   };
   assert.match(
     await until("the outlook", waitMs, outlook, 1_000),
