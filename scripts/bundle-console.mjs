@@ -1,4 +1,4 @@
-// Creates dist/skep/console, the page that `skep dashboard` serves, from src/dashboard.
+// Creates dist/skep/console, the page that `skep dashboard` serves, from src/console/pages.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "esbuild";
@@ -9,7 +9,7 @@ const outdir = join(root, "dist/skep/console");
 
 rmSync(outdir, { recursive: true, force: true });
 const { metafile } = await build({
-  entryPoints: ["main.tsx", "index.html", "icon.svg"].map((name) => join(root, "src/dashboard", name)),
+  entryPoints: ["main.tsx", "index.html", "icon.svg"].map((name) => join(root, "src/console/pages", name)),
   outdir,
   loader: { ".html": "copy", ".svg": "copy", ".woff2": "file" },
   bundle: true,

@@ -16,7 +16,7 @@ const templateText = /((?:\\[^]|\$(?!\{)|[^`\\$])*)(`|\$\{)/y;
 
 const templates = readdirSync(source, { recursive: true })
   // The web console runs in the browser, which masks nothing.
-  .filter((path) => path.endsWith(".ts") && !/^(gen|dashboard)[\\/]/.test(path))
+  .filter((path) => path.endsWith(".ts") && !/^(gen|console.pages)[\\/]/.test(path))
   .flatMap((path) => literalsOf(path))
   .flatMap((literal) => literal.split("\n"))
   .flatMap(templatesOf);

@@ -4,7 +4,7 @@ import { renameSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { goArchitecture } from "../dist/src/base/architectures.js";
 import { skepVersion } from "../dist/src/base/version.js";
-import { makePackage, packagedArchitectures as architectures } from "../dist/src/cli/hosts/package/make-package.js";
+import { makePackage, packagedArchitectures as architectures } from "../dist/src/cli/node/package/make-package.js";
 
 const architecture = process.argv[2] ?? goArchitecture(process.arch);
 if (!architectures.includes(architecture)) {

@@ -21,7 +21,7 @@ const groupsByPurpose: Readonly<Record<string, readonly Group[]>> = {
   "Deploy a project:": [
     {
       words: { deploy: "Build and deploy the project in this folder, and roll back if that fails" },
-      load: async () => (await import("./commands/deploy.ts")).addDeployCommand,
+      load: async () => (await import("./deploy/deploy-command.ts")).addDeployCommand,
     },
     {
       words: { rollback: "Return the project's stack to an earlier release" },
@@ -37,7 +37,7 @@ const groupsByPurpose: Readonly<Record<string, readonly Group[]>> = {
     },
     {
       words: { stack: "Manage stacks of services from compose files" },
-      load: async () => (await import("./commands/stack.ts")).addStackCommands,
+      load: async () => (await import("./stack/stack-commands.ts")).addStackCommands,
     },
     {
       words: { adopt: "Copy a Compose project or a stack from the Docker on the nodes' hosts" },
@@ -47,19 +47,19 @@ const groupsByPurpose: Readonly<Record<string, readonly Group[]>> = {
   "Set up a cluster:": [
     {
       words: { swarm: "Manage the swarm" },
-      load: async () => (await import("./commands/swarm.ts")).addSwarmCommands,
+      load: async () => (await import("./swarm/swarm-commands.ts")).addSwarmCommands,
     },
     {
       words: { node: "Manage the nodes of the swarm" },
-      load: async () => (await import("./commands/node.ts")).addNodeCommands,
+      load: async () => (await import("./node/node-commands.ts")).addNodeCommands,
     },
     {
       words: { context: "Manage contexts, which are named connections to daemons" },
-      load: async () => (await import("./commands/context.ts")).addContextCommands,
+      load: async () => (await import("./context/context-commands.ts")).addContextCommands,
     },
     {
       words: { user: "Manage who may use the swarm, and for what" },
-      load: async () => (await import("./users/user-commands.ts")).addUserCommands,
+      load: async () => (await import("./user/user-commands.ts")).addUserCommands,
     },
     {
       words: { access: "Create certificates for the API, and show your rights" },
@@ -69,49 +69,49 @@ const groupsByPurpose: Readonly<Record<string, readonly Group[]>> = {
   "Run services:": [
     {
       words: { service: "Manage services" },
-      load: async () => (await import("./commands/service.ts")).addServiceCommands,
+      load: async () => (await import("./service/service-commands.ts")).addServiceCommands,
     },
     {
       words: { job: "List, follow and cancel the runs of jobs and one-off commands" },
-      load: async () => (await import("./jobs/job-commands.ts")).addJobCommands,
+      load: async () => (await import("./job/job-commands.ts")).addJobCommands,
     },
     {
       words: { route: "Show the host names that are routed to services" },
-      load: async () => (await import("./commands/route.ts")).addRouteCommands,
+      load: async () => (await import("./route/route-commands.ts")).addRouteCommands,
     },
     {
       words: { volume: "Manage the volumes of this node and of the cluster" },
-      load: async () => (await import("./commands/volume.ts")).addVolumeCommands,
+      load: async () => (await import("./volume/volume-commands.ts")).addVolumeCommands,
     },
     {
       words: { network: "Manage networks" },
-      load: async () => (await import("./commands/network.ts")).addNetworkCommands,
+      load: async () => (await import("./network/network-commands.ts")).addNetworkCommands,
     },
     {
       words: { secret: "Manage secrets" },
-      load: async () => (await import("./commands/secrets-and-configs.ts")).addSecretCommands,
+      load: async () => (await import("./secret/secret-and-config-commands.ts")).addSecretCommands,
     },
     {
       words: { config: "Manage configs" },
-      load: async () => (await import("./commands/secrets-and-configs.ts")).addConfigCommands,
+      load: async () => (await import("./secret/secret-and-config-commands.ts")).addConfigCommands,
     },
   ],
   "See what is going on:": [
     {
       words: { status: "List what is wrong in the swarm, and exit with 1 if anything is" },
-      load: async () => (await import("./commands/status.ts")).addStatusCommand,
+      load: async () => (await import("./status/status-command.ts")).addStatusCommand,
     },
     {
       words: { top: "Show the resource usage and traffic of services, nodes and tasks" },
-      load: async () => (await import("./commands/top.ts")).addTopCommand,
+      load: async () => (await import("./top/top-command.ts")).addTopCommand,
     },
     {
       words: { timeline: "Show what happened, who did it, and which metrics were unusual" },
-      load: async () => (await import("./commands/timeline.ts")).addTimelineCommand,
+      load: async () => (await import("./timeline/timeline-command.ts")).addTimelineCommand,
     },
     {
       words: { dashboard: "Open the console of the swarm in a browser" },
-      load: async () => (await import("./commands/dashboard.ts")).addDashboardCommand,
+      load: async () => (await import("./dashboard/dashboard-command.ts")).addDashboardCommand,
     },
     {
       words: {
@@ -120,7 +120,7 @@ const groupsByPurpose: Readonly<Record<string, readonly Group[]>> = {
         logs: "Show the logs of the project, of services, or of a container of this node",
         inspect: "Show details of services, or of containers on this node",
       },
-      load: async () => (await import("./commands/container.ts")).addContainerCommands,
+      load: async () => (await import("./container/container-commands.ts")).addContainerCommands,
     },
     {
       words: {
@@ -128,11 +128,11 @@ const groupsByPurpose: Readonly<Record<string, readonly Group[]>> = {
         info: "Show information about this node",
         events: "Show events of this node and the swarm as they happen",
       },
-      load: async () => (await import("./commands/system.ts")).addSystemCommands,
+      load: async () => (await import("./system/system-commands.ts")).addSystemCommands,
     },
     {
       words: { system: "Diagnose this node, or connect to its API" },
-      load: async () => (await import("./commands/system-group.ts")).addSystemGroup,
+      load: async () => (await import("./system/system-group.ts")).addSystemGroup,
     },
   ],
   "Work with images:": [
@@ -141,7 +141,7 @@ const groupsByPurpose: Readonly<Record<string, readonly Group[]>> = {
         build: "Build an image from a Dockerfile",
         builder: "Manage the build cache of this node",
       },
-      load: async () => (await import("./commands/build.ts")).addBuildCommands,
+      load: async () => (await import("./build/build-commands.ts")).addBuildCommands,
     },
     {
       words: {
@@ -157,17 +157,17 @@ const groupsByPurpose: Readonly<Record<string, readonly Group[]>> = {
         history: "Show the steps that made an image",
         rmi: "Remove images",
       },
-      load: async () => (await import("./commands/image.ts")).addImageCommands,
+      load: async () => (await import("./image/image-commands.ts")).addImageCommands,
     },
     {
       words: { login: "Log in to a registry", logout: "Log out of a registry" },
-      load: async () => (await import("./commands/login.ts")).addLoginCommands,
+      load: async () => (await import("./image/login-commands.ts")).addLoginCommands,
     },
   ],
   "Get help:": [
     {
       words: { completion: "Print a script for shell completion" },
-      load: async () => (await import("./commands/completion.ts")).addCompletionCommands,
+      load: async () => (await import("./completion/completion-commands.ts")).addCompletionCommands,
     },
   ],
 };

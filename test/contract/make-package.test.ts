@@ -6,8 +6,8 @@ import { readdirSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { debArchive } from "../../src/cli/hosts/package/deb-archive.ts";
-import { downloadFiles } from "../../src/cli/hosts/package/download.ts";
+import { debArchive } from "../../src/cli/node/package/deb-archive.ts";
+import { downloadFiles } from "../../src/cli/node/package/download.ts";
 import { tempFolder } from "../support/folders.ts";
 import { replaceEnvironment } from "../support/programs/replace-environment.ts";
 

@@ -83,7 +83,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     "cli/output/risk-lines.ts",
     "cli/text/local-time.ts",
     "cli/output/units.ts",
-    "cli/volumes/volume-texts.ts",
+    "cli/volume/volume-texts.ts",
     "cli/rollout/evaluate-service.ts",
     "cli/rollout/outages.ts",
   ],
@@ -273,7 +273,7 @@ describe("the source tree", () => {
       .filter(({ path }) => /^(cli|project|dashboard)\//.test(path))
       .filter(({ text }) => apiPath.test(text) || rawCall.test(text))
       .map(({ path }) => path);
-    assert.deepEqual(wrong, ["cli/dashboard/proxy.ts"]);
+    assert.deepEqual(wrong, ["console/server/proxy.ts"]);
   });
 
   it("has files of a readable length", () => {

@@ -2,10 +2,10 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { errnoCode, errorMessage } from "../../base/errors.ts";
+import { readAssets } from "../../console/server/assets.ts";
+import { ConsoleServer } from "../../console/server/server.ts";
 import type { Session } from "../session.ts";
-import { readAssets } from "./assets.ts";
 import { openBrowser } from "./open-browser.ts";
-import { ConsoleServer } from "./server.ts";
 
 /** Serves the console until Ctrl-C. */
 export async function runConsole(session: Session, port: number, open: boolean): Promise<void> {

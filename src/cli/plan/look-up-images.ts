@@ -13,8 +13,8 @@ import {
   type ResolveImage,
   withKnownImage,
 } from "../../project/plan/resolve-images.ts";
-import { type ImageLookup, lookUpImage } from "../service/pin-image.ts";
 import type { Session } from "../session.ts";
+import { type ImageLookup, lookUpImage } from "./pin-image.ts";
 
 /** The maximum number of concurrent image lookups. */
 const lookupsMax = 16;

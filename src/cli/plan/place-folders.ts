@@ -24,10 +24,10 @@ import type { CheckoutDeploy } from "../checkout/open-checkout.ts";
 import { type PackedMount, packMounts } from "../checkout/pack-mounts.ts";
 import { withRetry } from "../retry-request.ts";
 import type { Session } from "../session.ts";
+import { findPaths } from "../stacks/find-paths.ts";
 import { getRelease, listReleases } from "../stacks/release-calls.ts";
 import { listStackServices } from "../stacks/stack-state.ts";
 import { escapeControlInLines } from "../text/escape-control.ts";
-import { findPaths } from "../volumes/find-paths.ts";
 
 export interface FolderOptions {
   readonly dryRun?: boolean;

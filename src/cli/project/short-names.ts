@@ -4,7 +4,7 @@ import { failedPrecondition } from "../../base/errors.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { scopedName, serviceNameOf } from "../../project/names.ts";
 import { formatUserError, type OpenSession, type Session } from "../session.ts";
-import { listVolumes } from "../volumes/volume-calls.ts";
+import { listVolumes } from "../stacks/volume-calls.ts";
 import { type ProjectFlags, projectStack, withProjectFlags } from "./open-project.ts";
 
 /** The project against which short names are resolved: in stack "shop", "web" means "shop_web". */

@@ -1,5 +1,5 @@
 import { interruptedExitCode, NotStarted } from "../exit-code.ts";
-import { withClientValue } from "../service/items.ts";
+import { withClientValue } from "../input/items.ts";
 import { formatUserError, type Session } from "../session.ts";
 import { consoleSizeOf, copyStreams, type ExecOptions } from "./exec.ts";
 

@@ -5,9 +5,6 @@ import { parsePortRequests } from "../../project/values/ports.ts";
 import { withRoutes } from "../../project/values/route-flags.ts";
 import { checkNewSchedule, withSkepLabels } from "../../project/values/skep-labels.ts";
 import { parseChoice, parseLabels } from "../../project/values/values.ts";
-import { applyContainerFlags } from "./container-flags.ts";
-import { type FileReferences, noFiles } from "./file-references.ts";
-import type { ServiceFlags } from "./flags.ts";
 import {
   parseGenericResource,
   parseHost,
@@ -15,7 +12,10 @@ import {
   parseNetwork,
   parsePreference,
   parseUlimit,
-} from "./items.ts";
+} from "../input/items.ts";
+import { applyContainerFlags } from "./container-flags.ts";
+import { type FileReferences, noFiles } from "./file-references.ts";
+import type { ServiceFlags } from "./flags.ts";
 import { modeOf } from "./mode.ts";
 import { applySwapFlags } from "./swap-flags.ts";
 import { applyTaskFlags, applyUpdateFlags } from "./task-flags.ts";

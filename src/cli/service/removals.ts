@@ -6,9 +6,9 @@ import { parsePublish } from "../../project/values/ports.ts";
 import { privilegeSettingsOf } from "../../project/values/privilege-settings.ts";
 import { optionName } from "../../project/values/security-options.ts";
 import { invalid } from "../../project/values/values.ts";
+import { parsePreference, preferenceText, resourceKind } from "../input/items.ts";
 import { kebabCase } from "./field-flags.ts";
 import type { ServiceFlags } from "./flags.ts";
-import { parsePreference, preferenceText, resourceKind } from "./items.ts";
 import { deviceKey } from "./privilege-flags.ts";
 
 type RemovalFlag = Extract<keyof ServiceFlags, `${string}Rm`>;

@@ -7,10 +7,6 @@ import { parsePortRequests } from "../../project/values/ports.ts";
 import { withUpdatedRoutes } from "../../project/values/route-flags.ts";
 import { withSkepLabels } from "../../project/values/skep-labels.ts";
 import { parseChoice, parseCommandLine, parseCount } from "../../project/values/values.ts";
-import { isSamePublishedPort, withAddedPorts } from "../rollout/bound-ports.ts";
-import { applyContainerFlags } from "./container-flags.ts";
-import { type FileReferences, noFiles } from "./file-references.ts";
-import type { ServiceFlags } from "./flags.ts";
 import {
   parseGenericResource,
   parseHost,
@@ -20,7 +16,11 @@ import {
   parseUlimit,
   preferenceText,
   resourceKind,
-} from "./items.ts";
+} from "../input/items.ts";
+import { isSamePublishedPort, withAddedPorts } from "../rollout/bound-ports.ts";
+import { applyContainerFlags } from "./container-flags.ts";
+import { type FileReferences, noFiles } from "./file-references.ts";
+import type { ServiceFlags } from "./flags.ts";
 import { setMaxConcurrent, setReplicas } from "./mode.ts";
 import { checkRemovals, hostNameOf, isRemovedPort } from "./removals.ts";
 import { applySwapFlags } from "./swap-flags.ts";

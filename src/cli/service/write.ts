@@ -8,6 +8,8 @@ import { invalid, parseCount } from "../../project/values/values.ts";
 import { guardedWrite, guardShutdown } from "../guard/guarded-writes.ts";
 import type { ReviewOptions } from "../guard/review-findings.ts";
 import { readFlagFile } from "../input/flag-file.ts";
+import { withClientValue } from "../input/items.ts";
+import { pinImage } from "../plan/pin-image.ts";
 import { requirePortAddresses, withExplicitHostIps } from "../rollout/bound-ports.ts";
 import { removeService } from "../rollout/unconfirmed-stops.ts";
 import { waitForService } from "../rollout/wait.ts";
@@ -22,9 +24,7 @@ import {
   secretReference,
 } from "./file-references.ts";
 import type { ServiceFlags } from "./flags.ts";
-import { withClientValue } from "./items.ts";
 import { setReplicas } from "./mode.ts";
-import { pinImage } from "./pin-image.ts";
 import { checkDaemonHasFlags, withSeccompFiles } from "./privilege-flags.ts";
 import { unusedRemovals } from "./removals.ts";
 import { resolveRemovals } from "./resolve-removals.ts";

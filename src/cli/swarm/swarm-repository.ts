@@ -9,8 +9,8 @@ import { formatSummary } from "../output/summary.ts";
 import { formatAge, parseTime, shortBackupId } from "../output/units.ts";
 import type { OpenSession, Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
-import { printAddedBackups } from "../volumes/added-backups.ts";
-import { addCheckCommands, damageText, repositoryCheckText } from "../volumes/check-repository.ts";
+import { printAddedBackups } from "../volume/added-backups.ts";
+import { addCheckCommands, damageText, repositoryCheckText } from "../volume/check-repository.ts";
 
 /** The flags that `repository set` and `restore` share. */
 export interface ServerOptions {

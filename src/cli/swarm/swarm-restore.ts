@@ -14,7 +14,7 @@ import { shortBackupId } from "../output/units.ts";
 import type { OpenSession, Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { formatTable } from "../text/table.ts";
-import { printEvenIfIncomplete } from "../volumes/incomplete-listing.ts";
+import { printEvenIfIncomplete } from "../volume/incomplete-listing.ts";
 import { refuseRestoreOfLiveSwarm } from "./second-swarm.ts";
 import { addServerFlags, type ServerOptions, serverFields } from "./swarm-repository.ts";
 

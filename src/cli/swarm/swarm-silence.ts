@@ -6,7 +6,7 @@ import { suggestNames } from "../project/name-suggestions.ts";
 import { fullServiceNames, fullVolumeNames, serviceStacks } from "../project/short-names.ts";
 import type { OpenSession, Session } from "../session.ts";
 import type { ObjectKind } from "../stacks/object-names.ts";
-import { listVolumes } from "../volumes/volume-calls.ts";
+import { listVolumes } from "../stacks/volume-calls.ts";
 
 interface SilenceFlags {
   readonly kind?: string;

@@ -5,7 +5,7 @@ import { type Agent, get } from "node:http";
 import type { Socket } from "node:net";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { RemoteHost } from "../../../src/cli/hosts/remote-host.ts";
+import { RemoteHost } from "../../../src/cli/node/remote-host.ts";
 import { sshTransport } from "../../../src/client/connection/ssh-transport.ts";
 import { tempFolder } from "../../support/folders.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { invitation } from "../../../src/cli/users/invitation.ts";
+import { invitation } from "../../../src/cli/user/invitation.ts";
 import { SshAccount } from "../../../src/daemon/access/ssh-account.ts";
 import { tempFolder } from "../../support/folders.ts";
 

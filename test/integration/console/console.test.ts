@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import type { NodeJson } from "../../../src/api/wire/node.ts";
 import { must } from "../../../src/base/assert.ts";
-import { readAssets } from "../../../src/cli/dashboard/assets.ts";
+import { readAssets } from "../../../src/console/server/assets.ts";
 import { getJson, joinSwarm, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { ConsoleProcess } from "../../support/console/console-process.ts";

@@ -3,7 +3,7 @@ import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { runCommand } from "../../../src/base/command.ts";
-import { downloadFiles } from "../../../src/cli/hosts/package/download.ts";
+import { downloadFiles } from "../../../src/cli/node/package/download.ts";
 import { npmEnvironment } from "../programs/npm-environment.ts";
 import { replaceEnvironment } from "../programs/replace-environment.ts";
 import { until } from "../until.ts";

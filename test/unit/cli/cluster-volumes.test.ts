@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import type { ClusterVolumeJson, TransferJson } from "../../../src/api/wire/cluster-volume.ts";
 import { Progress } from "../../../src/cli/output/progress.ts";
 import { noNames, taskNotes, taskRows } from "../../../src/cli/output/tasks.ts";
-import { leavingVolumes } from "../../../src/cli/volumes/leaving-volumes.ts";
+import { leavingVolumes } from "../../../src/cli/volume/leaving-volumes.ts";
 import {
   backupText,
   staleCopyText,
   transferText,
   volumeNotes,
-} from "../../../src/cli/volumes/volume-texts.ts";
-import { transferOutcome } from "../../../src/cli/volumes/wait-for-transfer.ts";
+} from "../../../src/cli/volume/volume-texts.ts";
+import { transferOutcome } from "../../../src/cli/volume/wait-for-transfer.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import { wireTask } from "../../support/console/wire-objects.ts";
 

@@ -4,14 +4,14 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import tar from "tar-stream";
 import type { LogLineJson } from "../../../src/api/wire/log-line.ts";
-import { startOrder } from "../../../src/cli/deploy/stop-and-start.ts";
 import { SeenLines } from "../../../src/cli/logs/seen-lines.ts";
 import { sortedByTime } from "../../../src/cli/logs/sort-lines.ts";
 import { resolveShortName, shadowedName } from "../../../src/cli/project/short-names.ts";
-import { goesInside } from "../../../src/cli/relay/copy.ts";
-import { CopyProgress } from "../../../src/cli/relay/copy-progress.ts";
 import { parsePorts } from "../../../src/cli/relay/forward.ts";
-import { unpackTo } from "../../../src/cli/relay/local-files.ts";
+import { startOrder } from "../../../src/cli/stack/stop-and-start.ts";
+import { goesInside } from "../../../src/cli/volume/copy.ts";
+import { CopyProgress } from "../../../src/cli/volume/copy-progress.ts";
+import { unpackTo } from "../../../src/cli/volume/local-files.ts";
 import { tempFolder } from "../../support/folders.ts";
 
 describe("short names", () => {

@@ -2,9 +2,9 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { backupKeyHeader } from "../../../src/api/wire/swarm-backup.ts";
 import { writeOutputFile } from "../../../src/cli/output/output-file.ts";
-import { packPath, unpackTo } from "../../../src/cli/relay/local-files.ts";
 import type { Session } from "../../../src/cli/session.ts";
 import { backup } from "../../../src/cli/swarm/swarm-backup.ts";
+import { packPath, unpackTo } from "../../../src/cli/volume/local-files.ts";
 import {
   contextsPath,
   readContexts,

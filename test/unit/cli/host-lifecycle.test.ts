@@ -2,27 +2,27 @@ import assert from "node:assert/strict";
 import type { ClusterVolumeJson } from "../../../src/api/wire/cluster-volume.ts";
 import type { NodeJson, NodeSpecJson } from "../../../src/api/wire/node.ts";
 import type { LossJson } from "../../../src/api/wire/swarm-check.ts";
-import { findManagerAmong } from "../../../src/cli/hosts/choose-swarm.ts";
-import { parseHostInfo } from "../../../src/cli/hosts/host-info.ts";
-import { planRebootSteps, quorumProblem } from "../../../src/cli/hosts/lifecycle/plan-reboot.ts";
+import { findManagerAmong } from "../../../src/cli/node/choose-swarm.ts";
+import { parseHostInfo } from "../../../src/cli/node/host-info.ts";
+import { planRebootSteps, quorumProblem } from "../../../src/cli/node/lifecycle/plan-reboot.ts";
 import {
   retirementBlockers,
   retirementQuorumProblem,
   volumesOnlyOn,
-} from "../../../src/cli/hosts/lifecycle/plan-retirement.ts";
+} from "../../../src/cli/node/lifecycle/plan-retirement.ts";
 import {
   managersWarning,
   planManagers,
   targetManagerCount,
-} from "../../../src/cli/hosts/plan-managers.ts";
-import { chooseAddress } from "../../../src/cli/hosts/plan-nodes.ts";
+} from "../../../src/cli/node/plan-managers.ts";
+import { chooseAddress } from "../../../src/cli/node/plan-nodes.ts";
 import {
   asReplaced,
   hasJustRebooted,
   originalNodeSpec,
   withRebootMark,
-} from "../../../src/cli/hosts/progress-labels.ts";
-import { findPreviousNode } from "../../../src/cli/hosts/replace-node.ts";
+} from "../../../src/cli/node/progress-labels.ts";
+import { findPreviousNode } from "../../../src/cli/node/replace-node.ts";
 
 const noLoss: LossJson = { Pauses: [], Unplaced: [], Images: [], Addresses: [], Volumes: [] };
 

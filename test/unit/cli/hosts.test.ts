@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import type { NodeJson } from "../../../src/api/wire/node.ts";
-import { withSwarmContext } from "../../../src/cli/hosts/choose-swarm.ts";
-import { portProblem } from "../../../src/cli/hosts/closed-ports.ts";
-import type { DaemonState, ObservedHost } from "../../../src/cli/hosts/examine-hosts.ts";
-import { aptLockHolder, sshFailure, sudoFailure } from "../../../src/cli/hosts/failures.ts";
-import { hostText, parseAddressChoice, parseHosts } from "../../../src/cli/hosts/host-flags.ts";
-import { parseHostInfo, type RemoteHostInfo } from "../../../src/cli/hosts/host-info.ts";
-import { newHostProblem } from "../../../src/cli/hosts/host-problems.ts";
-import { addressWarning, chooseAddress, choosePort } from "../../../src/cli/hosts/plan-nodes.ts";
-import { planSocketGroup } from "../../../src/cli/hosts/socket-group.ts";
-import { upgradeBackupFiles } from "../../../src/cli/hosts/upgrade-backups.ts";
-import { nextNode, orderProblem, sshAddressOf } from "../../../src/cli/hosts/upgrade-order.ts";
+import { withSwarmContext } from "../../../src/cli/node/choose-swarm.ts";
+import { portProblem } from "../../../src/cli/node/closed-ports.ts";
+import type { DaemonState, ObservedHost } from "../../../src/cli/node/examine-hosts.ts";
+import { aptLockHolder, sshFailure, sudoFailure } from "../../../src/cli/node/failures.ts";
+import { hostText, parseAddressChoice, parseHosts } from "../../../src/cli/node/host-flags.ts";
+import { parseHostInfo, type RemoteHostInfo } from "../../../src/cli/node/host-info.ts";
+import { newHostProblem } from "../../../src/cli/node/host-problems.ts";
+import { addressWarning, chooseAddress, choosePort } from "../../../src/cli/node/plan-nodes.ts";
+import { planSocketGroup } from "../../../src/cli/node/socket-group.ts";
+import { upgradeBackupFiles } from "../../../src/cli/node/upgrade-backups.ts";
+import { nextNode, orderProblem, sshAddressOf } from "../../../src/cli/node/upgrade-order.ts";
 
 const offer = { version: "0.4.0", architectures: ["amd64", "arm64"] };
 const debian = parseHostInfo("id=debian\nversion=12\narchitecture=amd64\napt=yes\ntime=0", 0);

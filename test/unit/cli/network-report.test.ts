@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { networkReportText } from "../../../src/cli/hosts/network-report.ts";
+import { networkReportText } from "../../../src/cli/node/network-report.ts";
 
 const nodes = Array.from({ length: 20 }, (_, index) => `h${index + 1}`);
 const pairs = nodes.flatMap((from, index) => nodes.slice(index + 1).map((to) => [from, to]));

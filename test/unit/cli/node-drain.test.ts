@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { waitUntilEmpty } from "../../../src/cli/hosts/node-drain.ts";
+import { waitUntilEmpty } from "../../../src/cli/node/node-drain.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import type { NodeStatusInput } from "../../../src/gen/skep/NodeStatus.ts";
 import { ControlDaemon } from "../../support/cluster/control-daemon.ts";

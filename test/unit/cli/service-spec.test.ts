@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import type { ServiceSpecJson } from "../../../src/api/wire/service.ts";
 import { isClusterError } from "../../../src/base/errors.ts";
+import { withClientValue } from "../../../src/cli/input/items.ts";
 import { specOfFlags } from "../../../src/cli/service/create-spec.ts";
 import { parseFileRequest, secretReference } from "../../../src/cli/service/file-references.ts";
 import type { ServiceFlags } from "../../../src/cli/service/flags.ts";
-import { withClientValue } from "../../../src/cli/service/items.ts";
 import { updatedSpec } from "../../../src/cli/service/update-spec.ts";
 import { registryAuthOf } from "../../../src/client/connection/registry-auth.ts";
 

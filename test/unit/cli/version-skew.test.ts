@@ -1,6 +1,6 @@
 import type { NodeJson } from "../../../src/api/wire/node.ts";
 import { previousVersion, skepVersion } from "../../../src/base/version.ts";
-import { skewProblem, swarmSkewProblem } from "../../../src/cli/hosts/versions.ts";
+import { skewProblem, swarmSkewProblem } from "../../../src/cli/node/versions.ts";
 import { partOf, table } from "../../support/tables.ts";
 
 const node = (Hostname: string, suffix: string, State: "ready" | "down" = "ready") =>

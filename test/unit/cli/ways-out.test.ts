@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { PassThrough, Readable } from "node:stream";
-import { readInput } from "../../../src/cli/commands/secrets-and-configs.ts";
 import { hintForDockerCommand } from "../../../src/cli/help/docker-commands.ts";
 import type { SecretInput } from "../../../src/cli/input/read-secret.ts";
+import { readInput } from "../../../src/cli/secret/secret-and-config-commands.ts";
 import { permissionDeniedFor } from "../../../src/client/connection/permission-denied.ts";
 import { withSkepCommands } from "../../../src/client/connection/response-error.ts";
 

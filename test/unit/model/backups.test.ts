@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { must } from "../../../src/base/assert.ts";
 import type { Snapshot } from "../../../src/base/restic/output.ts";
-import { parseBackupChoice } from "../../../src/cli/volumes/backup-choice.ts";
+import { parseBackupChoice } from "../../../src/cli/volume/backup-choice.ts";
 import { backupLabelProblem, nextBackupMs } from "../../../src/model/backups/backup-labels.ts";
 import {
   backupsAmong,

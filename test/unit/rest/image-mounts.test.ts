@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { containerFields } from "../../../src/api/fields/container-fields.ts";
-import { parseMount } from "../../../src/cli/service/items.ts";
+import { parseMount } from "../../../src/cli/input/items.ts";
 import { validateServiceSpec } from "../../../src/model/validate/service.ts";
 import { readStack } from "../../../src/project/semantics/read-stack.ts";
 import { admitFields } from "../../../src/rest/translate/fields/admit-fields.ts";

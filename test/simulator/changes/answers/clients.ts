@@ -8,8 +8,8 @@ import type {
 } from "../../../../src/api/wire/console-stack.ts";
 import type { GuardFindingJson } from "../../../../src/api/wire/guard.ts";
 import { must } from "../../../../src/base/assert.ts";
-import { jsonRoutes, socketRoutes } from "../../../../src/cli/dashboard/routes.ts";
 import { ApiError } from "../../../../src/client/routes/api-error.ts";
+import { jsonRoutes, socketRoutes } from "../../../../src/console/server/routes.ts";
 import type { User } from "../../../support/changes/steps.ts";
 import type { SimGround } from "../ground.ts";
 

@@ -1,4 +1,4 @@
-import * as real from "../../../../src/cli/dashboard/session-of.ts";
+import * as real from "../../../../src/console/server/session-of.ts";
 
 /** The clock of the console's server. */
 export const consoleTime = { now: () => 0 };

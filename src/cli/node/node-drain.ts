@@ -1,0 +1,272 @@
+import type { Command } from "commander";
+import { drainLabel, stopsBlocked } from "../../api/syntax/drain-label.ts";
+import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
+import { taskReason } from "../../api/wire/reasons.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
+import { requireSkepd } from "../../client/connection/require-skepd.ts";
+import { ignoring } from "../../client/routes/api-error.ts";
+import { parseDuration } from "../../project/values/values.ts";
+import { type ChangeGuardFlags, withChangeGuardFlags } from "../guard/choose-action.ts";
+import { guardDrain } from "../guard/guard-drain.ts";
+import { getNode } from "../input/node-ref.ts";
+import { Progress } from "../output/progress.ts";
+import { objectNames, taskLabel } from "../output/tasks.ts";
+import { pause } from "../pause.ts";
+import { withRetry } from "../retry-request.ts";
+import { hasEnded } from "../rollout/evaluate-service.ts";
+import { waitForRestarts } from "../rollout/wait-for-restarts.ts";
+import { filterQuery, type OpenSession, type Session } from "../session.ts";
+import { warnOfLocalData } from "../stacks/find-paths.ts";
+import { awaitAddressesGone } from "../swarm/swarm-address.ts";
+import { escapeControl } from "../text/escape-control.ts";
+import { readLeavingVolumes } from "../volume/leaving-volumes.ts";
+import { progressLine } from "../volume/wait-for-transfer.ts";
+
+interface DrainOptions extends ChangeGuardFlags {
+  wait?: boolean;
+  stopBlocked?: boolean;
+  timeout?: string;
+}
+
+interface DrainWait {
+  readonly timeoutMs?: number | undefined;
+  /** The timeout used if `timeoutMs` is unset. It is reset while a volume is being transferred. */
+  readonly idleMs?: number;
+  /**
+   * Advice to print if volumes cannot be moved. Set by commands that handle the remaining volumes themselves, which
+   * also suppresses the warning about unused volumes.
+   */
+  readonly blockedAdvice?: string;
+  /** Also wait for the moved services to run on their new nodes. Commands that drain as one step check that later. */
+  readonly awaitsServices?: boolean;
+}
+
+const pollMs = 250;
+const defaultTimeoutMs = 600_000;
+/** How long the leader may take to start a volume move. A blocker that lasts longer is considered permanent. */
+const decisionMs = 3_000;
+
+/** Adds `skep node drain`, which docker does not have. It sets the availability and can wait for the tasks to move. */
+export function addNodeDrain(node: Command, open: OpenSession): void {
+  withChangeGuardFlags(node.command("drain"))
+    .description("Move all tasks, with their volumes, away from a node")
+    .argument("<node>")
+    .option(
+      "-w, --wait",
+      "wait until no task runs on the node, and the services' volumes have left",
+    )
+    .option(
+      "--timeout <duration>",
+      "maximum time to wait (default: 10m, plus the time for moving volumes)",
+    )
+    .option(
+      "--stop-blocked",
+      "stop the tasks whose data cannot move, until the node is active again",
+    )
+    .action(async (name: string, flags: DrainOptions) => {
+      const { wait, timeout, stopBlocked } = flags;
+      const timeoutMs =
+        timeout === undefined ? undefined : parseDuration("--timeout", timeout) / 1e6;
+      const session = open();
+      if (stopBlocked) await requireSkepd(session.client, "--stop-blocked");
+      const nodeId = (await getNode(session, name)).ID;
+      await warnOfLocalData(session, nodeId, name);
+      await guardDrain(session, nodeId, flags);
+      const { ID, Spec, Version } = await getNode(session, name);
+      const Labels = { ...Spec.Labels, [drainLabel.key]: drainLabel.value };
+      const body = { ...Spec, Availability: "drain" as const, ...(stopBlocked && { Labels }) };
+      await session.client.nodes.update(ID, body, { version: Version.Index });
+      if (wait === true)
+        await waitUntilEmpty(session, ID, name, { timeoutMs, awaitsServices: true });
+      else await reportVolumes(session, ID, name);
+      session.print(name);
+    });
+}
+
+/** Prints what will happen to a just-drained node's volumes, without waiting for them to move. */
+export async function reportVolumes(session: Session, nodeId: string, name: string): Promise<void> {
+  const read = () => withRetry(session, () => readDrainState(session, nodeId));
+  let volumes = await read();
+  for (let waitedMs = 0; waitedMs < decisionMs; waitedMs += pollMs) {
+    if (volumes.moving.every(({ Transfer }) => Transfer !== undefined)) break;
+    if (!(await pause(session.interrupted, pollMs))) return;
+    volumes = await read();
+  }
+  for (const volume of volumes.moving) session.print(escapeControl(progressLine(volume)));
+  if (volumes.moving.length > 0) {
+    session.print(
+      `Keep ${name} running until its volumes have left: \`skep node drain --wait ${name}\` waits for that.`,
+    );
+  }
+  if (volumes.isDown && volumes.running.length + volumes.unconfirmed.length > 0)
+    session.warn(unconfirmedText(name));
+  for (const run of volumes.runs) session.warn(runText(run, name));
+  for (const { Note } of volumes.stuck) session.warn(Note);
+  warnOfStayingVolumes(session, name, volumes.staying);
+  warnOfUnusedVolumes(session, name, volumes.unused);
+}
+
+/** Waits for a drain, and shows its progress. Ctrl-C ends only the waiting. */
+export async function waitUntilEmpty(
+  session: Session,
+  nodeId: string,
+  name: string,
+  { timeoutMs, idleMs = defaultTimeoutMs, blockedAdvice, awaitsServices }: DrainWait,
+): Promise<void> {
+  const progress = new Progress(session);
+  const services = new Set<string>();
+  const seenMoving = new Set<string>();
+  let startMs = session.now();
+  let lastUnblockedAtMs = startMs;
+  for (;;) {
+    const state = await withRetry(session, () => readDrainState(session, nodeId));
+    const { running, unconfirmed, isDown, moving, stuck, staying, unused, moved, runs } = state;
+    for (const { ServiceID } of [...running, ...unconfirmed]) services.add(ServiceID ?? "");
+    for (const { ID } of moving) seenMoving.add(ID);
+    const arrived = moved.filter(({ ID }) => seenMoving.has(ID));
+    progress.show([
+      `${running.length} tasks on ${name}${isDown ? ", which is down" : ""}`,
+      ...runs.map((run) => runText(run, name)),
+      ...[...arrived, ...moving].map(progressLine),
+    ]);
+    // A "switching" volume has not yet finished changing over to its new copy.
+    const isSwitching = arrived.some(({ State }) => State === "switching");
+    if (running.length + runs.length + moving.length + stuck.length === 0 && !isSwitching) {
+      if (unconfirmed.length > 0) session.warn(unconfirmedText(name));
+      warnOfStayingVolumes(session, name, staying);
+      if (blockedAdvice === undefined) warnOfUnusedVolumes(session, name, unused);
+      await awaitAddressesGone(session, nodeId);
+      const unplaced = await warnOfUnplaced(session, services);
+      const isMoved = ({ ID }: { ID: string }) => services.has(ID) && !unplaced.includes(ID);
+      const untilMs = startMs + (timeoutMs ?? idleMs);
+      if (awaitsServices) await waitForRestarts(session, isMoved, { untilMs });
+      return;
+    }
+    if (stuck.length === 0) lastUnblockedAtMs = session.now();
+    if (session.now() - lastUnblockedAtMs > decisionMs) {
+      const defaultAdvice =
+        "To stop these tasks and leave their data on the node, add --stop-blocked.";
+      const advice = stuck.some(isBlocked) ? [blockedAdvice ?? defaultAdvice] : [];
+      throw new Error(
+        [`${name} cannot be emptied:`, ...stuck.map(({ Note }) => Note), ...advice].join("\n"),
+      );
+    }
+    if (timeoutMs === undefined && moving.some(({ Transfer }) => Transfer)) startMs = session.now();
+    if (session.now() - startMs > (timeoutMs ?? idleMs)) {
+      if (runs[0] !== undefined) throw new Error(runText(runs[0], name));
+      throw new Error(
+        moving.length > 0
+          ? `${name} still has ${volumesPhrase(moving)}; the drain continues, look at skep volume ls --cluster`
+          : `${running.length} tasks still run on ${name}; look at skep node ps ${name}`,
+      );
+    }
+    if (!(await pause(session.interrupted, pollMs))) {
+      session.print("Operation continuing in background.");
+      return;
+    }
+  }
+}
+
+/**
+ * Reads what is left on the node. `stuck` are the volumes and host-path tasks that hold up the drain. With
+ * --stop-blocked, blocked volumes count as `staying` instead.
+ */
+async function readDrainState(session: Session, nodeId: string) {
+  const filters = filterQuery([], { node: [nodeId] });
+  const tasks = await session.client.tasks.list({ filters });
+  // The node may be removed while this command waits.
+  const node = await session.client.nodes.inspect(nodeId).catch(ignoring(404));
+  const isDown = node?.Status.State === "down";
+  // A down node cannot confirm that tasks stopped, so go by their desired state.
+  const isUnconfirmed = ({ DesiredState }: TaskJson) =>
+    isDown && (DesiredState === "shutdown" || DesiredState === "remove");
+  const live = tasks.filter((task) => !hasEnded(task));
+  const running = live.filter((task) => !isUnconfirmed(task));
+  const volumes = await readLeavingVolumes(session, nodeId);
+  const hostPathErrors = new Set(
+    running
+      .filter((task) => taskReason(task) === "host-path")
+      .map(({ Status }) => Status.Err ?? ""),
+  );
+  const stuck = [
+    ...volumes.stuck,
+    ...[...hostPathErrors].map((Note) => ({ Note, State: "blocked" })),
+  ];
+  const stays = (item: { State: string }) =>
+    isBlocked(item) && stopsBlocked(node?.Spec.Labels ?? {});
+  return {
+    running,
+    runs: isDown ? [] : await detachedRunsOn(session, nodeId),
+    isDown,
+    unconfirmed: live.filter(isUnconfirmed),
+    ...volumes,
+    stuck: stuck.filter((item) => !stays(item)),
+    staying: volumes.stuck.filter(stays),
+  };
+}
+
+// A detached command cannot move, since it must not start twice. A drain lets it finish.
+async function detachedRunsOn({ client }: Session, nodeId: string): Promise<string[]> {
+  const runs = (await client.jobRuns.list().catch(ignoring(404))) ?? [];
+  return runs
+    .filter(({ Kind, EndedAt }) => Kind === "detached" && EndedAt === undefined)
+    .flatMap(({ Name, Tasks }) => (Tasks[0]?.NodeID === nodeId ? Name : []));
+}
+
+function runText(run: string, name: string): string {
+  return `run ${run} stays on ${name} until it ends; to stop it, run "skep job cancel ${run}"`;
+}
+
+function unconfirmedText(name: string): string {
+  return `${name} is down, so it cannot stop its tasks; if its host is still up, their containers run until its daemon reaches the managers`;
+}
+
+function isBlocked({ State }: { readonly State: string }): boolean {
+  return State === "blocked";
+}
+
+function warnOfStayingVolumes(
+  session: Session,
+  name: string,
+  staying: readonly ClusterVolumeJson[],
+): void {
+  if (staying.length === 0) return;
+  session.warn(
+    `${name} keeps ${volumesPhrase(staying)}, whose tasks wait for \`skep node update --availability active ${name}\``,
+  );
+}
+
+function warnOfUnusedVolumes(
+  session: Session,
+  name: string,
+  unused: readonly ClusterVolumeJson[],
+): void {
+  for (const { Note } of unused) if (Note) session.warn(Note);
+  const unreferenced = unused.filter(({ Note }) => !Note);
+  if (unreferenced.length === 0) return;
+  const moves = unreferenced.map(({ ID }) => `\n    skep volume move ${ID} NODE`).join("");
+  session.warn(
+    `${name} keeps ${volumesPhrase(unreferenced)}, which no service names\n  To move the data to a node of your choice:${moves}`,
+  );
+}
+
+function volumesPhrase(volumes: readonly ClusterVolumeJson[]): string {
+  return `the volume${volumes.length > 1 ? "s" : ""} ${volumes.map(({ ID }) => ID).join(", ")}`;
+}
+
+// Warns of tasks that had to leave the node and do not fit on any other. Returns the IDs of their services.
+async function warnOfUnplaced(session: Session, services: ReadonlySet<string>): Promise<string[]> {
+  const tasks = await session.client.tasks.list({
+    filters: filterQuery([], { "desired-state": ["running"] }),
+  });
+  const unplaced = tasks.filter(
+    ({ ServiceID, NodeID, Status }) =>
+      services.has(ServiceID ?? "") && (NodeID ?? "") === "" && (Status.Err ?? "") !== "",
+  );
+  if (unplaced.length === 0) return [];
+  const names = await objectNames(session);
+  for (const task of unplaced) {
+    session.warn(`${taskLabel(task, names.services)} has no node: ${task.Status.Err ?? ""}`);
+  }
+  return unplaced.map(({ ServiceID = "" }) => ServiceID);
+}

@@ -1,0 +1,346 @@
+import { Command } from "commander";
+import { hiddenValue } from "../../api/syntax/diff-values.ts";
+import { maskJson } from "../../api/syntax/variables/mask.ts";
+import type { DryRunServiceJson } from "../../api/wire/dry-run.ts";
+import { failedPrecondition, invalidArgument } from "../../base/errors.ts";
+import { configOf, configText } from "../../project/export/print-config.ts";
+import { checkStackName } from "../../project/names.ts";
+import { builtImageAnswers, heldImageLines } from "../../project/plan/database-images.ts";
+import { withChangedSecrets } from "../../project/plan/file-versions.ts";
+import { changesOfPlan } from "../../project/plan/object-changes.ts";
+import { hasChanges, type StackPlan } from "../../project/plan/plan-stack.ts";
+import { diffText, placementText } from "../../project/plan/print-diff.ts";
+import { resolveChoices } from "../../project/plan/resolve-images.ts";
+import type { OnUndo } from "../../project/schema/decode-objects.ts";
+import { parseChoice, parseDuration } from "../../project/values/values.ts";
+import { checkNothingHidden } from "../../project/variables/hidden-texts.ts";
+import { withDropFlag } from "../checkout/undo-guard.ts";
+import { buildImages } from "../deploy/build-images.ts";
+import { withBuildFlags, withImageFlags } from "../deploy/deploy-command.ts";
+import { type DiffSession, diffSession } from "../deploy/diff-json.ts";
+import { deploy as deployProject } from "../deploy/pipeline.ts";
+import { changesExitCode, defaultTimeout, type ReleaseFlags } from "../deploy/submit.ts";
+import { withChangeGuardFlags, withDowngradeFlag } from "../guard/choose-action.ts";
+import { guardStackDeploy } from "../guard/guard-stack-deploy.ts";
+import { findingMessage } from "../guard/review-findings.ts";
+import { addStackLogs } from "../logs/stack-logs.ts";
+import { jsonOption } from "../output/json-option.ts";
+import { keptFileLines } from "../output/kept-files.ts";
+import { redactDiff, type ValueFlags, withValueFlag } from "../output/redact-values.ts";
+import { dryRun, tryDryRun } from "../plan/dry-run.ts";
+import { makePlan } from "../plan/make-plan.ts";
+import { reportUncheckedImages } from "../plan/unchecked-images.ts";
+import { type DisplayConfig, loadDisplayConfig } from "../project/display-config.ts";
+import { type UpFlags, withUpFlags } from "../project/load-project.ts";
+import {
+  openProject,
+  type ProjectFlags,
+  resolveStackName,
+  withProjectFlags,
+} from "../project/open-project.ts";
+import { type ComposeFiles, readComposeFiles, readModel } from "../project/read-files.ts";
+import { choosesProject } from "../project/short-names.ts";
+import { defaultStackHelp, stackAndReleases } from "../project/stack-and-services.ts";
+import { deployStack } from "../rollout/deploy-stack.ts";
+import { collect, type OpenSession, type Session } from "../session.ts";
+import { listReleases, throwIfReleaseInProgress } from "../stacks/release-calls.ts";
+import { listStackServices } from "../stacks/stack-state.ts";
+import { redactStoredValues } from "../stacks/stored-values.ts";
+import { escapeControlInLines } from "../text/escape-control.ts";
+import { printMessage } from "../text/print-message.ts";
+import { addStackLists } from "./stack-lists.ts";
+import { addStackReleases, diffReleases } from "./stack-releases.ts";
+import { addStackRemoval } from "./stack-removal.ts";
+import { addStopAndStart } from "./stop-and-start.ts";
+
+interface FileOptions extends ProjectFlags, UpFlags {
+  readonly composeFile?: readonly string[];
+}
+
+interface DiffOptions extends FileOptions, ValueFlags {
+  readonly service?: readonly string[];
+  readonly resolveImage: string;
+}
+
+interface DeployFlags extends DiffOptions, ReleaseFlags {
+  readonly build?: boolean;
+  readonly withRegistryAuth?: boolean;
+}
+
+const composeFileFlag = "-c, --compose-file <file>";
+const composeFileHelp = "compose file, or - for standard input; repeat the flag to merge several";
+const fileFlagsHelp =
+  "-c and -f read a file differently: -f as `skep deploy` and Compose do, -c as `stack deploy` does";
+
+/** Adds `skep stack …` */
+export function addStackCommands(program: Command, open: OpenSession): void {
+  const stack = program
+    .command("stack")
+    .description("Manage stacks of services from compose files");
+  withPlanFlags(
+    withDowngradeFlag(withChangeGuardFlags(stack.command("deploy")))
+      .alias("up")
+      .description("Create a stack, or update it to match its compose files")
+      .argument("<stack>")
+      .option(composeFileFlag, `${composeFileHelp} files`, collect),
+  )
+    .option("--build", "first build the images of the services that have `build`")
+    .option("-d, --detach", "do not wait for anything but dependencies (default: wait for jobs)")
+    .option("--no-detach", "wait for the result; the same as --detach=false")
+    .option("-q, --quiet", "do not show progress")
+    .option(
+      "--dry-run",
+      "only show the changes and where tasks would run (exit code 2 if there are changes)",
+    )
+    .option(
+      "--wait-timeout <duration>",
+      `maximum time to wait for each dependency, and for jobs (default: ${defaultTimeout})`,
+    )
+    .action(async (name: string, flags: DeployFlags) =>
+      deploy(diffSession(open(), flags), name, flags),
+    );
+  withPlanFlags(
+    withDryDeployFlags(withProjectFlags(stack.command("diff")))
+      .option(composeFileFlag, `${composeFileHelp}. If a stack is named, ${fileFlagsHelp}`, collect)
+      .description(
+        "Show what deploy would change, or what differs between two releases (exit code 2 if anything does)",
+      )
+      .argument("[stack]", defaultStackHelp)
+      .argument("[from]", "number of a release, in place of compose files")
+      .argument("[to]", "number of another release (default: the present one)"),
+  ).action(
+    async (
+      first: string | undefined,
+      second: string | undefined,
+      third: string | undefined,
+      options: DiffOptions,
+      command: Command,
+    ) =>
+      runDiffCommand(
+        diffSession(open(), { ...options, dryRun: true }),
+        [first, second, third],
+        options,
+        command,
+      ),
+  );
+  withValueFlag(withUpFlags(withProjectFlags(stack.command("config"))))
+    .description("Print the merged compose files with variables replaced, in long syntax")
+    .argument("[service...]", "print only these services, and those that they depend on")
+    .option(composeFileFlag, `${composeFileHelp}; ${fileFlagsHelp}`, collect)
+    .addOption(jsonOption())
+    .action(
+      async (
+        services: string[],
+        options: FileOptions & ValueFlags & { json?: boolean },
+        command: Command,
+      ) => {
+        if (options.composeFile) refuseDeployFlags(command, "-c", services);
+        const { model, warnings, mask }: DisplayConfig = options.composeFile
+          ? readModel(await loadComposeFiles(options), "print")
+          : await loadDisplayConfig(open, await openProject(options), options, services);
+        const shown =
+          mask && !options.showValues ? maskJson(configOf(model), mask) : configOf(model);
+        // Escape "$" as "$$", like Compose, so that the output can be parsed again.
+        const content =
+          options.composeFile || options.json
+            ? shown
+            : maskJson(shown, (text) => text.replaceAll("$", "$$$$"));
+        for (const warning of warnings) printMessage(`WARNING: ${warning}`);
+        process.stdout.write(
+          `${options.json ? JSON.stringify(content) : configText(model, content)}\n`,
+        );
+      },
+    );
+  addStackRemoval(stack, open);
+  addStackReleases(stack, open);
+  addStackLists(stack, open);
+  addStopAndStart(stack, open);
+  addStackLogs(stack, open);
+}
+
+/**
+ * `stack diff` has three forms. With a stack and -c it previews `stack deploy`, with release numbers it compares
+ * releases, and otherwise it previews `skep deploy`.
+ */
+async function runDiffCommand(
+  session: DiffSession,
+  args: (string | undefined)[],
+  options: DiffOptions,
+  command: Command,
+): Promise<void> {
+  const dryDeploy = (projectFlags: ProjectFlags) =>
+    deployProject(session, { ...options, ...projectFlags, dryRun: true }, options.service);
+  const [firstArg, secondArg] = args;
+  if (firstArg === undefined) return await dryDeploy({});
+  if (options.composeFile && secondArg === undefined) {
+    refuseDeployFlags(command, "-c");
+    return await diff(session, await resolveStackName(firstArg, options), options);
+  }
+  const { stack, numbers } = await stackAndReleases(session, args, options);
+  const [from, to] = numbers;
+  if (from === undefined) return await dryDeploy({ projectName: stack });
+  refuseDeployFlags(command, "releases");
+  const hasFileFlags =
+    options.composeFile !== undefined || options.prune || options.resolveImage !== "always";
+  if (!hasFileFlags) return await diffReleases(session, stack, from, to, options);
+  throw invalidArgument(
+    "name either compose files or releases, not both; --prune and --resolve-image go with files",
+  );
+}
+
+// With -c alone, files are read as Docker reads them.
+function loadComposeFiles({ composeFile = [], ...flags }: FileOptions): Promise<ComposeFiles> {
+  if (!choosesProject(flags)) return readComposeFiles(composeFile);
+  return openProject({ ...flags, file: [...(flags.file ?? []), ...composeFile] });
+}
+
+/**
+ * Adds the flags that apply only when `stack diff` previews `skep deploy`. Its positional arguments are releases, so
+ * services are selected with a flag.
+ */
+function withDryDeployFlags(command: Command): Command {
+  return withBuildFlags(withUpFlags(withDropFlag(command)))
+    .option(
+      "--service <name>",
+      "only this service and those that it depends on; repeat the flag for several",
+      collect,
+    )
+    .option("-q, --quiet", "show only the changes");
+}
+
+/** Throws if the user gave a service name or any flag of `withDryDeployFlags`. */
+function refuseDeployFlags(
+  command: Command,
+  conflictsWith: string,
+  [service]: readonly string[] = [],
+): void {
+  const flag = withDryDeployFlags(new Command()).options.find(
+    (option) => command.getOptionValueSource(option.attributeName()) === "cli",
+  );
+  if (flag === undefined && service === undefined) return;
+  const message = `${flag?.long ?? `naming the service ${service}`} does not go with ${conflictsWith}; name the files with -f instead, which reads them as \`skep deploy\` does`;
+  throw invalidArgument(message);
+}
+
+function withPlanFlags(command: Command): Command {
+  return withValueFlag(withImageFlags(command))
+    .addOption(jsonOption())
+    .option("--prune", "remove services that are no longer in the compose files");
+}
+
+async function deploy(session: Session, name: string, flags: DeployFlags): Promise<void> {
+  const waitTimeoutMs = parseDuration("--wait-timeout", flags.waitTimeout ?? defaultTimeout) / 1e6;
+  const { plan, onUndo, answers } = await buildStackPlan(session, name, flags);
+  const guardFlags = { ...flags, accept: [...(flags.accept ?? []), ...answers] };
+  if (flags.dryRun === true) {
+    await guardStackDeploy(session, { stack: name, plan }, guardFlags, onUndo);
+    await showPlan(session, plan, flags);
+    return;
+  }
+  await checkNoReleaseInProgress(session, name);
+  const guarded = await guardStackDeploy(session, { stack: name, plan }, guardFlags, onUndo);
+  session.setUnfinished?.("run the command again to deploy the rest");
+  await deployStack(session, guarded.plan, {
+    extras: guarded.extras,
+    prune: flags.prune ?? false,
+    withRegistryAuth: flags.withRegistryAuth ?? false,
+    detach: flags.detach ?? true,
+    awaitsJobs: flags.detach === undefined,
+    quiet: flags.quiet ?? false,
+    waitTimeoutMs,
+    hasOwnTimeout: flags.waitTimeout !== undefined,
+  });
+}
+
+// Throws if a release is in progress. A daemon that cannot list releases does not block the deploy.
+async function checkNoReleaseInProgress(session: Session, name: string): Promise<void> {
+  throwIfReleaseInProgress(await listReleases(session, name).catch(() => []));
+}
+
+async function diff(session: Session, name: string, options: DiffOptions): Promise<void> {
+  const prune = options.prune ?? false;
+  const { plan } = await buildStackPlan(session, name, options);
+  // Only the daemon can tell which secrets have changed. If any have, repeat the dry run with them.
+  const firstDryRun = await tryDryRun(session, withChangedSecrets(plan, []), prune);
+  const fullPlan = withChangedSecrets(
+    plan,
+    firstDryRun?.ChangedSecrets ?? [],
+    firstDryRun?.KeptFiles,
+  );
+  for (const line of keptFileLines(firstDryRun?.KeptFiles, plan)) session.print(line);
+  const result =
+    firstDryRun?.ChangedSecrets.length || firstDryRun?.KeptFiles
+      ? await dryRun(session, fullPlan, prune)
+      : firstDryRun;
+  for (const finding of firstDryRun?.Findings ?? []) session.warn(findingMessage(finding));
+  printChanges(session, fullPlan, options, result?.Services);
+}
+
+async function showPlan(session: Session, plan: StackPlan, options: DiffOptions): Promise<void> {
+  const { prune = false } = options;
+  const firstDryRun = await dryRun(session, withChangedSecrets(plan, []), prune);
+  const fullPlan = withChangedSecrets(plan, firstDryRun.ChangedSecrets, firstDryRun.KeptFiles);
+  for (const line of keptFileLines(firstDryRun.KeptFiles, plan)) session.print(line);
+  // Repeat the dry run, because services that use a changed secret get new tasks.
+  const result =
+    firstDryRun.ChangedSecrets.length > 0 || firstDryRun.KeptFiles
+      ? await dryRun(session, fullPlan, prune)
+      : firstDryRun;
+  printChanges(session, fullPlan, options, result.Services);
+  session.print(`\nPlacement:\n${escapeControlInLines(placementText(result))}`);
+  const refused = result.Services.filter(({ Refusal }) => Refusal !== "").map(({ Name }) => Name);
+  if (refused.length > 0) {
+    throw failedPrecondition(
+      `the cluster would refuse ${refused.join(", ")}; see the reasons above`,
+    );
+  }
+}
+
+function printChanges(
+  session: DiffSession,
+  plan: StackPlan,
+  options: DiffOptions & Pick<DeployFlags, "dryRun">,
+  placement?: readonly DryRunServiceJson[],
+): void {
+  const { prune = false } = options;
+  for (const warning of plan.warnings) session.warn(warning);
+  const shown = diffText(plan, prune, placement);
+  const hasUncheckedImages = shown === "" && reportUncheckedImages(session, plan);
+  session.printJson?.(changesOfPlan(plan, prune), options.dryRun ? placement : undefined);
+  if (!hasUncheckedImages) session.print(shown === "" ? "no changes" : redactDiff(shown, options));
+  if (hasChanges(plan, prune)) process.exitCode = changesExitCode;
+}
+
+/** `onUndo` is the files' `x-skep-on-undo` setting: what to do if the deploy would undo someone else's changes. */
+async function buildStackPlan(
+  session: Session,
+  name: string,
+  options: DiffOptions & Partial<DeployFlags>,
+): Promise<{ plan: StackPlan; onUndo: OnUndo | undefined; answers: string[] }> {
+  checkStackName(name);
+  const resolveMode = parseChoice("--resolve-image", options.resolveImage, resolveChoices);
+  const files = await loadComposeFiles(options);
+  // A file copied from redacted output may still contain the redaction placeholder.
+  if (files.sources.some(({ text }) => text.includes(hiddenValue)))
+    checkNothingHidden(
+      files.sources,
+      (await listStackServices(session, name)).map(({ Spec }) => Spec),
+    );
+  const { model, warnings } = readModel(files, options.build ? "build" : "deploy");
+  for (const warning of warnings) session.warn(warning);
+  const hasStoredVariables = await redactStoredValues(session, name);
+  if (hasStoredVariables)
+    session.warn(
+      `this command does not read the stored variables of stack ${name}; \`skep deploy\` does`,
+    );
+  const { onUndo } = model;
+  if (options.build && !options.dryRun) await checkNoReleaseInProgress(session, name);
+  const built = options.build ? await buildImages(session, name, model, options) : undefined;
+  const plan = await makePlan(session, name, built?.model ?? model, resolveMode, built?.images);
+  for (const line of heldImageLines(name, {}, plan.heldImages ?? [])) session.warn(line);
+  return {
+    plan,
+    onUndo,
+    answers: built ? builtImageAnswers(name, plan.services, built.images) : [],
+  };
+}

@@ -1,0 +1,88 @@
+import "uplot/dist/uPlot.min.css";
+import "./metrics.css";
+import { useMemo } from "preact/hooks";
+import type { JournalJson } from "../../../api/wire/history.ts";
+import { api } from "../api/daemon.ts";
+import { LoadError } from "../components/load-error.tsx";
+import { Card, Empty } from "../components/page.tsx";
+import { stepText } from "../time/clock.ts";
+import { useInRange } from "../time/use-range.ts";
+import { Chart } from "./chart.tsx";
+import { chartOf, type Limits } from "./lines.ts";
+import { markGroups } from "./mark-groups.ts";
+import { Marks } from "./marks.tsx";
+import type { Panel } from "./panels.ts";
+import { readTimeSeries, type TimeSeriesSource } from "./read-time-series.ts";
+
+interface Props {
+  readonly title?: string;
+  readonly source: TimeSeriesSource;
+  readonly panels: readonly Panel[];
+  readonly marks: JournalJson | undefined;
+  readonly limits?: Limits;
+  readonly note?: string;
+}
+
+/** The maximum number of journal entries to load. The card shows a note if there are more. */
+const marksMax = 2000;
+
+/**
+ * Loads the journal entries (releases, failures and so on) that annotate the charts. These are optional, so errors are
+ * ignored.
+ */
+export function useMarks(scope: Partial<Record<"stack" | "service" | "volume", string>>) {
+  return useInRange(api.swarm.journal, { ...scope, limit: marksMax }).value;
+}
+
+/** A card of charts for the page's time range. */
+export function Charts({ title = "Metrics", source, panels, marks, limits = {}, note }: Props) {
+  const metrics = new Set(panels.flatMap(({ lines }) => lines.map(([metric]) => metric)));
+  const result = useInRange(readTimeSeries, { ...source, measures: [...metrics].join() });
+  const { value } = result;
+  // The page re-renders on every cluster change. Memoizing the elements lets Preact skip the charts.
+  const charts = useMemo(() => {
+    if (value === undefined) return [];
+    const { Times, StepSeconds, Subjects } = value;
+    const end = (Times.at(-1) ?? 0) + StepSeconds;
+    const groups = markGroups(marks?.Entries ?? [], Times[0] ?? 0, end);
+    const prefix = source.stack ? `${source.stack}_` : "";
+    return panels
+      .flatMap((panel) => chartOf(panel, Subjects, { limits, prefix }) ?? [])
+      .map((content, index) => (
+        <Chart
+          key={content.title}
+          content={content}
+          times={[...Times, end]}
+          marks={<Marks groups={groups} isTabbable={index === 0} />}
+        />
+      ));
+  }, [value, marks]);
+  const notes = [
+    charts.length > 0 && note,
+    value?.note,
+    value?.OmittedSubjects && `The metrics of ${value.OmittedSubjects} more did not fit.`,
+    marks?.HasEarlier && "Some earlier marks did not fit; choose a shorter range.",
+  ].filter(Boolean);
+  const help = value && charts.length > 0 && (
+    <span class="hint">
+      Means of {stepText(value.StepSeconds)}, shaded up to the peaks.
+      <span class="wide-only"> Drag to zoom.</span>
+    </span>
+  );
+  return (
+    <Card title={title} actions={help}>
+      <LoadError of={result} />
+      {charts.length > 0 && (
+        <div class="charts" aria-busy={result.isStale}>
+          {charts}
+        </div>
+      )}
+      {charts.length === 0 && result.error === undefined && (
+        <Empty>
+          {result.isStale ? "Reading the metrics…" : "Nothing was measured in this time."}
+        </Empty>
+      )}
+      {notes.length > 0 && <p class="hint">{notes.join(" ")}</p>}
+    </Card>
+  );
+}

@@ -1,0 +1,86 @@
+import { isDiskFault } from "../../../api/syntax/disk-faults.ts";
+import { pressureTitle } from "../../../api/syntax/node-pressure.ts";
+import { isPull } from "../../../api/syntax/reasons/kinds.ts";
+import type { ClusterVolumeJson } from "../../../api/wire/cluster-volume.ts";
+import type { NodeJson } from "../../../api/wire/node.ts";
+import { isUpdatePaused, taskReason } from "../../../api/wire/reasons.ts";
+import type { ServiceJson } from "../../../api/wire/service.ts";
+import type { TaskJson } from "../../../api/wire/task.ts";
+import {
+  currentRunOf,
+  evaluateService,
+  newestBySlot,
+} from "../../../cli/rollout/evaluate-service.ts";
+import type { Cluster } from "./cluster.ts";
+
+/** The display category of a status, each with its own colour and icon. "busy" also covers warnings. */
+export type Tone = "good" | "busy" | "bad" | "idle";
+
+export interface Health {
+  readonly tone: Tone;
+  readonly text: string;
+}
+
+export function taskHealth(task: TaskJson): Health {
+  const { Status, DesiredState } = task;
+  const text = Status.State ?? "new";
+  if (["failed", "rejected", "orphaned"].includes(text)) return { tone: "bad", text };
+  if (["complete", "shutdown", "remove"].includes(text)) return { tone: "idle", text };
+  if (DesiredState === "shutdown" || DesiredState === "remove") {
+    return { tone: "idle", text: "stopping" };
+  }
+  if (text === "running") return { tone: "good", text };
+  const reason = taskReason(task);
+  // `Status.Err` also describes normal waits, for an image pull or a volume transfer.
+  const isNormalWait = isPull(reason) || reason === "volume-transfer";
+  return { tone: Status.Err && !isNormalWait ? "bad" : "busy", text };
+}
+
+export function nodeHealth({ Status, Spec, ManagerStatus, Description }: NodeJson): Health {
+  const text = Status.State ?? "unknown";
+  if (text !== "ready") return { tone: text === "unknown" ? "busy" : "bad", text };
+  if (ManagerStatus?.Reachability === "unreachable") return { tone: "bad", text: "unreachable" };
+  if (Spec.Availability === "drain") return { tone: "idle", text: "drained" };
+  if (Spec.Availability === "pause") return { tone: "idle", text: "paused" };
+  // `Strains` are conditions such as high load. `Pressure` lists scarce resources and disk faults.
+  const conditions = [
+    ...(Description.Strains ?? []).map(({ Kind }) => pressureTitle(Kind)),
+    ...(Description.Pressure ?? []).map(({ Resource, UsedUp }) =>
+      isDiskFault(Resource) ? Resource : `${UsedUp ? "out of" : "low"} ${Resource}`,
+    ),
+  ];
+  return { tone: conditions.length > 0 ? "busy" : "good", text: [text, ...conditions].join(", ") };
+}
+
+export function volumeHealth({ State: text }: ClusterVolumeJson): Health {
+  if (["unreachable", "lost", "outdated", "unfinished", "undecided", "blocked"].includes(text))
+    return { tone: "bad", text };
+  if (["new", "removing"].includes(text)) return { tone: "idle", text };
+  return { tone: text === "ready" ? "good" : "busy", text };
+}
+
+export function serviceHealth(service: ServiceJson, tasks: Cluster["tasks"]): Health {
+  const { UpdateStatus, JobStatus } = service;
+  if (service.Stopped) return { tone: "idle", text: "stopped" };
+  // The API reports a permanently failed job as a paused update, so ignore the update status of jobs.
+  const update = JobStatus === undefined ? UpdateStatus?.State : undefined;
+  if (update === "paused") return { tone: "bad", text: "update paused" };
+  if (update === "rollback_paused" && isUpdatePaused(service))
+    return { tone: "bad", text: "rollback paused" };
+  if (update === "updating") return { tone: "busy", text: "updating" };
+  if (update === "rollback_started") return { tone: "busy", text: "rolling back" };
+  const { state: text, hasFault } = evaluateService(service);
+  if (text === "idle") return lastRunHealth(service, tasks); // a job that is not running
+  if (["starting", "degraded", "no running tasks"].includes(text)) return { tone: "busy", text };
+  if (hasFault) return { tone: "bad", text };
+  return { tone: text === "running" ? "good" : "idle", text };
+}
+
+// Inspects the tasks, since a job's counters cannot distinguish a failed run from one that has not started.
+function lastRunHealth(job: ServiceJson, tasks: Cluster["tasks"]): Health {
+  const jobTasks = [...tasks.values()].filter(({ ServiceID }) => ServiceID === job.ID);
+  const currentRun = currentRunOf(job, jobTasks, []);
+  const states = [...newestBySlot(job, currentRun.tasks).values()].map(taskHealth);
+  if (states.some(({ tone }) => tone === "busy")) return { tone: "busy", text: "starting" };
+  return states.find(({ tone }) => tone === "bad") ?? { tone: "idle", text: "idle" };
+}
