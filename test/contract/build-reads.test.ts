@@ -5,7 +5,7 @@ import { systemClock } from "../../src/base/clock.ts";
 import { deployKeyOf } from "../../src/builder/deploys/deploy-builds.ts";
 import { contextReads, patternsOf } from "../../src/builder/dockerfile/reads.ts";
 import { BuildFiles } from "../../src/builder/files/build-files.ts";
-import { contextEntries, openContext } from "../../src/cli/build/context-files.ts";
+import { contextEntries, openContext } from "../../src/operations/build/context-files.ts";
 import { ContextBench } from "../support/builds/context-bench.ts";
 import { planDockerfile } from "../support/builds/plan-dockerfile.ts";
 

@@ -84,8 +84,8 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     "cli/text/local-time.ts",
     "cli/output/units.ts",
     "cli/volume/volume-texts.ts",
-    "cli/rollout/evaluate-service.ts",
-    "cli/rollout/outages.ts",
+    "operations/wait/evaluate-service.ts",
+    "operations/wait/outages.ts",
   ],
   daemon: [
     ...["base", "model", "gen", "rpc", "ca", "raft", "store", "scheduler", "manager"],

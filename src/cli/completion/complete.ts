@@ -1,7 +1,7 @@
 import type { Argument, Command, Option } from "commander";
 import { contextsPath, defaultContext, readContexts } from "../../client/connection/contexts.ts";
+import { type NameSource, objectNames } from "../../operations/stacks/object-names.ts";
 import type { Session } from "../session.ts";
-import { type NameSource, objectNames } from "../stacks/object-names.ts";
 import { sortKeys } from "../top/selection.ts";
 
 /** A possible completion of the word at the cursor. */

@@ -1,12 +1,12 @@
 import type { Command } from "commander";
-import { withDropFlag } from "../checkout/undo-guard.ts";
-import { withDowngradeFlag } from "../guard/choose-action.ts";
-import { withUpFlags } from "../project/load-project.ts";
-import { withProjectFlags } from "../project/open-project.ts";
+import { withDropFlag } from "../../operations/checkout/undo-guard.ts";
+import { type DeployFlags, deploy } from "../../operations/deploy/pipeline.ts";
+import { withDowngradeFlag } from "../../operations/guard/choose-action.ts";
+import { withUpFlags } from "../../operations/project/load-project.ts";
+import { withProjectFlags } from "../../operations/project/open-project.ts";
+import { withPruneFlag, withReleaseFlags } from "../../operations/releases/submit.ts";
 import { collect, type OpenSession } from "../session.ts";
 import { diffSession } from "./diff-json.ts";
-import { type DeployFlags, deploy } from "./pipeline.ts";
-import { withPruneFlag, withReleaseFlags } from "./submit.ts";
 
 /** Adds `skep deploy`. */
 export function addDeployCommand(program: Command, open: OpenSession): void {

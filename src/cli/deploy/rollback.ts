@@ -1,18 +1,13 @@
 import { type Command, Option } from "commander";
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import { isReleaseInProgress } from "../../api/wire/release.ts";
-import { invalid } from "../../project/values/values.ts";
-import { Interrupted } from "../exit-code.ts";
-import { resolveStackName, withProjectFlags } from "../project/open-project.ts";
-import { defaultStackHelp } from "../project/stack-and-services.ts";
-import { warnOfObsoleteTasks } from "../rollout/unconfirmed-stops.ts";
-import type { OpenSession, Session } from "../session.ts";
-import { cancelRelease, listReleases } from "../stacks/release-calls.ts";
-import { readValuesIfAllowed } from "../stacks/stored-values.ts";
-import { diffSession } from "./diff-json.ts";
-import { awaitRelease, hasMigration, migrationNote, notRolledBackNotes } from "./follow-release.ts";
-import { planRollback } from "./rollback/plan-rollback.ts";
-import type { RollbackFlags } from "./rollback/rollback-run.ts";
+import { resolveStackName, withProjectFlags } from "../../operations/project/open-project.ts";
+import {
+  awaitRelease,
+  hasMigration,
+  migrationNote,
+  notRolledBackNotes,
+} from "../../operations/releases/follow-release.ts";
 import {
   gracePeriodsOf,
   parseWaitTimeout,
@@ -20,7 +15,17 @@ import {
   submitRelease,
   withPruneFlag,
   withReleaseFlags,
-} from "./submit.ts";
+} from "../../operations/releases/submit.ts";
+import { planRollback } from "../../operations/rollback/plan-rollback.ts";
+import type { RollbackFlags } from "../../operations/rollback/rollback-run.ts";
+import { cancelRelease, listReleases } from "../../operations/stacks/release-calls.ts";
+import { readValuesIfAllowed } from "../../operations/stacks/stored-values.ts";
+import { warnOfObsoleteTasks } from "../../operations/wait/unconfirmed-stops.ts";
+import { invalid } from "../../project/values/values.ts";
+import { Interrupted } from "../exit-code.ts";
+import { defaultStackHelp } from "../project/stack-and-services.ts";
+import type { OpenSession, Session } from "../session.ts";
+import { diffSession } from "./diff-json.ts";
 
 /** Adds `rollback`, which is a command of both `skep` and `skep stack`. */
 export function addRollback(parent: Command, open: OpenSession): void {

@@ -2,6 +2,24 @@ import type { Command } from "commander";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { byText } from "../../base/lists.ts";
+import {
+  type ProjectFlags,
+  projectStack,
+  withProjectFlags,
+} from "../../operations/project/open-project.ts";
+import {
+  parseWaitTimeout,
+  retryIfStackChanged,
+  withReleaseFlags,
+} from "../../operations/releases/submit.ts";
+import { warnIfUnknown } from "../../operations/stacks/object-names.ts";
+import {
+  applyChange,
+  type ChangeFlags,
+  type EnvTarget,
+} from "../../operations/variables/apply-change.ts";
+import { type ImportFlags, readEnvImport } from "../../operations/variables/import-file.ts";
+import { listVariables } from "../../operations/variables/list-variables.ts";
 import { abbreviateNames } from "../../project/undo-checks/finding.ts";
 import { noInputs } from "../../project/variables/changed-inputs.ts";
 import type { EnvCommand } from "../../project/variables/edit-stored.ts";
@@ -9,16 +27,10 @@ import { isEnvFile, placeholdersIn, valuesIn } from "../../project/variables/env
 import { withCopiesInStore } from "../../project/variables/migrations/recorded-copies.ts";
 import { removedNames, storedNames } from "../../project/variables/stored-files.ts";
 import { diffSession } from "../deploy/diff-json.ts";
-import { parseWaitTimeout, retryIfStackChanged, withReleaseFlags } from "../deploy/submit.ts";
 import { confirm } from "../input/confirm.ts";
 import { suggestNames } from "../project/name-suggestions.ts";
-import { type ProjectFlags, projectStack, withProjectFlags } from "../project/open-project.ts";
 import { collect, type ListingFlags, type OpenSession, type Session } from "../session.ts";
-import { warnIfUnknown } from "../stacks/object-names.ts";
 import { formatHelp } from "../text/list.ts";
-import { applyChange, type ChangeFlags, type EnvTarget } from "./apply-change.ts";
-import { type ImportFlags, readEnvImport } from "./import-file.ts";
-import { listVariables } from "./list-variables.ts";
 import { readVariableArguments } from "./parse-values.ts";
 
 type Flags = ChangeFlags & ProjectFlags;

@@ -1,12 +1,16 @@
 import type { Command } from "commander";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
+import {
+  type ChangeGuardFlags,
+  withChangeGuardFlags,
+} from "../../operations/guard/choose-action.ts";
+import { guardedWrite } from "../../operations/guard/guarded-writes.ts";
+import { type ProjectFlags, projectStack } from "../../operations/project/open-project.ts";
+import { warnIfUnknown } from "../../operations/stacks/object-names.ts";
 import { invalid } from "../../project/values/values.ts";
-import { type ChangeGuardFlags, withChangeGuardFlags } from "../guard/choose-action.ts";
-import { guardedWrite } from "../guard/guarded-writes.ts";
 import { type LineFlags, withLogFlags } from "../logs/print-lines.ts";
 import { addInspect } from "../output/inspect.ts";
 import { parseLogFilter } from "../output/log-filter.ts";
-import { type ProjectFlags, projectStack } from "../project/open-project.ts";
 import { acceptShortNames, choosesProject } from "../project/short-names.ts";
 import {
   collect,
@@ -17,7 +21,6 @@ import {
   type Session,
   type WaitFlags,
 } from "../session.ts";
-import { warnIfUnknown } from "../stacks/object-names.ts";
 import { formatHelp } from "../text/list.ts";
 import { awaitRun, showRunLogs } from "./follow-run.ts";
 import { cancelText, nextRunLines, runColumns, runRow } from "./run-texts.ts";

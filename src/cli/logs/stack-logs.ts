@@ -1,11 +1,11 @@
 import type { Command } from "commander";
+import { type ProjectFlags, withProjectFlags } from "../../operations/project/open-project.ts";
+import { listReleases } from "../../operations/stacks/release-calls.ts";
+import { listStackServices } from "../../operations/stacks/stack-state.ts";
 import { scopedName, serviceNameOf } from "../../project/names.ts";
 import { parseLogFilter } from "../output/log-filter.ts";
-import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { namesInStack, stackAndServices } from "../project/stack-and-services.ts";
 import type { OpenSession, Session } from "../session.ts";
-import { listReleases } from "../stacks/release-calls.ts";
-import { listStackServices } from "../stacks/stack-state.ts";
 import { type LogTarget, mergedLines } from "./merged-lines.ts";
 import { type LineFlags, printLines, withLogFlags } from "./print-lines.ts";
 

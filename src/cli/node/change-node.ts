@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { NodeJson, NodeSpecJson } from "../../api/wire/node.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
-import { withRetry } from "../retry-request.ts";
+import { withRetry } from "../../operations/retry-request.ts";
 import type { Session } from "../session.ts";
 import { retryUntilTimeout } from "./each-host.ts";
 import { callWithTimeout } from "./examine-hosts.ts";

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { forEachLimited } from "../../base/async/for-each-limited.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { SshAddress } from "../../client/connection/endpoint.ts";
+import { retryFor } from "../../operations/retry-request.ts";
 import { Interrupted } from "../exit-code.ts";
-import { retryFor } from "../retry-request.ts";
 import type { Session } from "../session.ts";
 import { RemoteHost } from "./remote-host.ts";
 

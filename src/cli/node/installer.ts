@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { retry } from "../../base/async/retry.ts";
 import { errorMessage } from "../../base/errors.ts";
-import { pause } from "../pause.ts";
+import { pause } from "../../operations/pause.ts";
 import type { Session } from "../session.ts";
 import { retryUntilTimeout } from "./each-host.ts";
 import { type DaemonState, readDaemon } from "./examine-hosts.ts";

@@ -5,18 +5,21 @@ import { taskReason } from "../../api/wire/reasons.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { requireSkepd } from "../../client/connection/require-skepd.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
+import {
+  type ChangeGuardFlags,
+  withChangeGuardFlags,
+} from "../../operations/guard/choose-action.ts";
+import { guardDrain } from "../../operations/guard/guard-drain.ts";
+import { pause } from "../../operations/pause.ts";
+import { withRetry } from "../../operations/retry-request.ts";
+import { warnOfLocalData } from "../../operations/stacks/find-paths.ts";
+import { hasEnded } from "../../operations/wait/evaluate-service.ts";
+import { waitForRestarts } from "../../operations/wait/wait-for-restarts.ts";
 import { parseDuration } from "../../project/values/values.ts";
-import { type ChangeGuardFlags, withChangeGuardFlags } from "../guard/choose-action.ts";
-import { guardDrain } from "../guard/guard-drain.ts";
 import { getNode } from "../input/node-ref.ts";
 import { Progress } from "../output/progress.ts";
 import { objectNames, taskLabel } from "../output/tasks.ts";
-import { pause } from "../pause.ts";
-import { withRetry } from "../retry-request.ts";
-import { hasEnded } from "../rollout/evaluate-service.ts";
-import { waitForRestarts } from "../rollout/wait-for-restarts.ts";
 import { filterQuery, type OpenSession, type Session } from "../session.ts";
-import { warnOfLocalData } from "../stacks/find-paths.ts";
 import { awaitAddressesGone } from "../swarm/swarm-address.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { readLeavingVolumes } from "../volume/leaving-volumes.ts";

@@ -2,8 +2,8 @@
 import { sshIn } from "../../api/syntax/ssh-label.ts";
 import { isTracked } from "../../api/wire/cluster-volume.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
+import { listVolumes } from "../../operations/stacks/volume-calls.ts";
 import type { Session } from "../session.ts";
-import { listVolumes } from "../stacks/volume-calls.ts";
 import { changeNode, removeNode, setRoleAndWait } from "./change-node.ts";
 import type { ObservedHost } from "./examine-hosts.ts";
 import { asReplaced, isReplaced, originalNodeSpec } from "./progress-labels.ts";

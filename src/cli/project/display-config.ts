@@ -1,15 +1,19 @@
 import { type Mask, masksOf } from "../../api/syntax/variables/mask.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { hasReason } from "../../client/routes/api-error.ts";
+import {
+  loadProject,
+  loadProjectOffline,
+  type UpFlags,
+} from "../../operations/project/load-project.ts";
+import type { Project } from "../../operations/project/open-project.ts";
+import { checkoutOf } from "../../operations/project/read-variables.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import { noContext } from "../../project/semantics/draft.ts";
 import { readInputs } from "../../project/variables/read-inputs.ts";
 import { storedNames } from "../../project/variables/stored-files.ts";
 import type { OpenSession } from "../session.ts";
-import { loadProject, loadProjectOffline, type UpFlags } from "./load-project.ts";
-import type { Project } from "./open-project.ts";
-import { checkoutOf } from "./read-variables.ts";
 
 /** If the cluster does not respond in time, only the local files are used. */
 const requestTimeoutMs = 10_000;

@@ -1,7 +1,7 @@
 import { certificateIn } from "../../api/syntax/routes/certificate-label.ts";
+import type { ChangeGuardFlags } from "../../operations/guard/choose-action.ts";
+import { guardedWrite } from "../../operations/guard/guarded-writes.ts";
 import { invalid, parseLabels } from "../../project/values/values.ts";
-import type { ChangeGuardFlags } from "../guard/choose-action.ts";
-import { guardedWrite } from "../guard/guarded-writes.ts";
 import type { Session } from "../session.ts";
 
 export interface LabelChanges extends ChangeGuardFlags {

@@ -1,7 +1,10 @@
 import type { Command } from "commander";
+import {
+  type ChangeGuardFlags,
+  withChangeGuardFlags,
+} from "../../operations/guard/choose-action.ts";
+import { guardedWrite } from "../../operations/guard/guarded-writes.ts";
 import { invalid, parseLabels } from "../../project/values/values.ts";
-import { type ChangeGuardFlags, withChangeGuardFlags } from "../guard/choose-action.ts";
-import { guardedWrite } from "../guard/guarded-writes.ts";
 import { checkFlagFile, readBounded, readFlagBytes } from "../input/flag-file.ts";
 import { readHiddenLine, type SecretInput } from "../input/read-secret.ts";
 import { addInspect } from "../output/inspect.ts";

@@ -1,4 +1,5 @@
 import { type Command, Option } from "commander";
+import type { ChangeGuardFlags } from "../../operations/guard/choose-action.ts";
 import {
   containerFields,
   healthFields,
@@ -10,7 +11,6 @@ import {
   updateFields,
 } from "../../project/fields/service-fields.ts";
 import { type SkepFlags, skepFlags } from "../../project/values/skep-labels.ts";
-import type { ChangeGuardFlags } from "../guard/choose-action.ts";
 import { collect } from "../session.ts";
 import { type FlagsOf, flagsOf } from "./field-flags.ts";
 import { createListFlags, type FlagRow, updateListFlags } from "./list-flags.ts";

@@ -4,14 +4,14 @@ import { temporaryRunIn } from "../../api/syntax/temporary-label.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { byText } from "../../base/lists.ts";
+import { type ProjectFlags, projectStack } from "../../operations/project/open-project.ts";
+import { listReleases, throwIfReleaseInProgress } from "../../operations/stacks/release-calls.ts";
+import { listServicesWithStatus } from "../../operations/stacks/stack-state.ts";
+import { isJob } from "../../operations/wait/evaluate-service.ts";
 import { invalid } from "../../project/values/values.ts";
 import { Interrupted } from "../exit-code.ts";
-import { type ProjectFlags, projectStack } from "../project/open-project.ts";
 import { acceptShortNames } from "../project/short-names.ts";
-import { isJob } from "../rollout/evaluate-service.ts";
 import type { OpenSession, Session, WaitFlags } from "../session.ts";
-import { listReleases, throwIfReleaseInProgress } from "../stacks/release-calls.ts";
-import { listServicesWithStatus } from "../stacks/stack-state.ts";
 import { changeService } from "./write.ts";
 
 /** Adds `skep service restart`. */

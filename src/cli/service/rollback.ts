@@ -4,12 +4,12 @@ import type { RevisionJson } from "../../api/wire/revision.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
-import { withChangeGuardFlags } from "../guard/choose-action.ts";
-import { guardedWrite } from "../guard/guarded-writes.ts";
+import { withChangeGuardFlags } from "../../operations/guard/choose-action.ts";
+import { guardedWrite } from "../../operations/guard/guarded-writes.ts";
+import { readMask } from "../../operations/stacks/stored-values.ts";
+import { waitForService } from "../../operations/wait/wait.ts";
 import { redactDiff, type ValueFlags, withValueFlag } from "../output/redact-values.ts";
-import { waitForService } from "../rollout/wait.ts";
 import type { OpenSession, Session } from "../session.ts";
-import { readMask } from "../stacks/stored-values.ts";
 import { kebabCase } from "./field-flags.ts";
 import type { ServiceFlags } from "./flags.ts";
 import {

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import type { ServiceJson } from "../../api/wire/service.ts";
+import { withChangeGuardFlags } from "../../operations/guard/choose-action.ts";
 import { formatPort } from "../../project/values/ports.ts";
-import { withChangeGuardFlags } from "../guard/choose-action.ts";
 import { nextRunLines, nextRunText } from "../job/run-texts.ts";
 import { withLogFlags } from "../logs/print-lines.ts";
 import { autoscaleLines } from "../output/autoscale.ts";

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { waitForService } from "../rollout/wait.ts";
+import { waitForService } from "../../operations/wait/wait.ts";
 import { type OpenSession, onEachName, type WaitFlags } from "../session.ts";
 import { ifRevisionOption, inspectAtRevision, type RevisionFlags } from "./if-revision.ts";
 

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { pause } from "../pause.ts";
+import { pause } from "../../operations/pause.ts";
 import { type OpenSession, onEachName, type Session, type WaitFlags } from "../session.ts";
 
 const pollMs = 250;

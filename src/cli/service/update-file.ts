@@ -1,8 +1,8 @@
-import type { ChangeGuardFlags } from "../guard/choose-action.ts";
-import { guardedWrite } from "../guard/guarded-writes.ts";
-import { awaitRoutes } from "../rollout/await-outcome.ts";
-import { isJob } from "../rollout/evaluate-service.ts";
-import { waitForService } from "../rollout/wait.ts";
+import type { ChangeGuardFlags } from "../../operations/guard/choose-action.ts";
+import { guardedWrite } from "../../operations/guard/guarded-writes.ts";
+import { awaitRoutes } from "../../operations/wait/await-outcome.ts";
+import { isJob } from "../../operations/wait/evaluate-service.ts";
+import { waitForService } from "../../operations/wait/wait.ts";
 import { formatUserError, type Session, type WaitFlags } from "../session.ts";
 
 /** Runs `secret update` and `config update`. Rejects if the update of a service was paused or rolled back. */

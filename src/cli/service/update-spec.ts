@@ -1,6 +1,7 @@
 import { variableOf } from "../../api/syntax/secret-variable.ts";
 import type { ContainerSpecJson, ServiceSpecJson, TaskSpecJson } from "../../api/wire/service.ts";
 import { defined } from "../../base/defined.ts";
+import { isSamePublishedPort, withAddedPorts } from "../../operations/wait/bound-ports.ts";
 import { withKeepSource } from "../../project/values/keep-source.ts";
 import { changedLabels, changedOptional } from "../../project/values/lists.ts";
 import { parsePortRequests } from "../../project/values/ports.ts";
@@ -17,7 +18,6 @@ import {
   preferenceText,
   resourceKind,
 } from "../input/items.ts";
-import { isSamePublishedPort, withAddedPorts } from "../rollout/bound-ports.ts";
 import { applyContainerFlags } from "./container-flags.ts";
 import { type FileReferences, noFiles } from "./file-references.ts";
 import type { ServiceFlags } from "./flags.ts";

@@ -4,16 +4,20 @@ import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { defined } from "../../base/defined.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import type { RequestExtras } from "../../client/routes/caller.ts";
+import { guardedWrite, guardShutdown } from "../../operations/guard/guarded-writes.ts";
+import type { ReviewOptions } from "../../operations/guard/review-findings.ts";
+import { pinImage } from "../../operations/plan/pin-image.ts";
+import { requirePortAddresses, withExplicitHostIps } from "../../operations/wait/bound-ports.ts";
+import { removeService } from "../../operations/wait/unconfirmed-stops.ts";
+import { waitForService } from "../../operations/wait/wait.ts";
+import {
+  isUpdateHeld,
+  tasksInSlots,
+  waitForAddedReplicas,
+} from "../../operations/wait/wait-for-replicas.ts";
 import { invalid, parseCount } from "../../project/values/values.ts";
-import { guardedWrite, guardShutdown } from "../guard/guarded-writes.ts";
-import type { ReviewOptions } from "../guard/review-findings.ts";
 import { readFlagFile } from "../input/flag-file.ts";
 import { withClientValue } from "../input/items.ts";
-import { pinImage } from "../plan/pin-image.ts";
-import { requirePortAddresses, withExplicitHostIps } from "../rollout/bound-ports.ts";
-import { removeService } from "../rollout/unconfirmed-stops.ts";
-import { waitForService } from "../rollout/wait.ts";
-import { isUpdateHeld, tasksInSlots, waitForAddedReplicas } from "../rollout/wait-for-replicas.ts";
 import type { Session } from "../session.ts";
 import { forEachName } from "../session.ts";
 import { specOfFlags } from "./create-spec.ts";

@@ -3,6 +3,35 @@ import { hiddenValue } from "../../api/syntax/diff-values.ts";
 import { maskJson } from "../../api/syntax/variables/mask.ts";
 import type { DryRunServiceJson } from "../../api/wire/dry-run.ts";
 import { failedPrecondition, invalidArgument } from "../../base/errors.ts";
+import { withDropFlag } from "../../operations/checkout/undo-guard.ts";
+import { buildImages } from "../../operations/deploy/build-images.ts";
+import { deploy as deployProject } from "../../operations/deploy/pipeline.ts";
+import { withChangeGuardFlags, withDowngradeFlag } from "../../operations/guard/choose-action.ts";
+import { guardStackDeploy } from "../../operations/guard/guard-stack-deploy.ts";
+import { findingMessage } from "../../operations/guard/review-findings.ts";
+import { dryRun, tryDryRun } from "../../operations/plan/dry-run.ts";
+import { makePlan } from "../../operations/plan/make-plan.ts";
+import { reportUncheckedImages } from "../../operations/plan/unchecked-images.ts";
+import { type UpFlags, withUpFlags } from "../../operations/project/load-project.ts";
+import {
+  openProject,
+  type ProjectFlags,
+  resolveStackName,
+  withProjectFlags,
+} from "../../operations/project/open-project.ts";
+import {
+  type ComposeFiles,
+  readComposeFiles,
+  readModel,
+} from "../../operations/project/read-files.ts";
+import {
+  changesExitCode,
+  defaultTimeout,
+  type ReleaseFlags,
+} from "../../operations/releases/submit.ts";
+import { listReleases, throwIfReleaseInProgress } from "../../operations/stacks/release-calls.ts";
+import { listStackServices } from "../../operations/stacks/stack-state.ts";
+import { redactStoredValues } from "../../operations/stacks/stored-values.ts";
 import { configOf, configText } from "../../project/export/print-config.ts";
 import { checkStackName } from "../../project/names.ts";
 import { builtImageAnswers, heldImageLines } from "../../project/plan/database-images.ts";
@@ -14,40 +43,19 @@ import { resolveChoices } from "../../project/plan/resolve-images.ts";
 import type { OnUndo } from "../../project/schema/decode-objects.ts";
 import { parseChoice, parseDuration } from "../../project/values/values.ts";
 import { checkNothingHidden } from "../../project/variables/hidden-texts.ts";
-import { withDropFlag } from "../checkout/undo-guard.ts";
-import { buildImages } from "../deploy/build-images.ts";
 import { withBuildFlags, withImageFlags } from "../deploy/deploy-command.ts";
 import { type DiffSession, diffSession } from "../deploy/diff-json.ts";
-import { deploy as deployProject } from "../deploy/pipeline.ts";
-import { changesExitCode, defaultTimeout, type ReleaseFlags } from "../deploy/submit.ts";
-import { withChangeGuardFlags, withDowngradeFlag } from "../guard/choose-action.ts";
-import { guardStackDeploy } from "../guard/guard-stack-deploy.ts";
-import { findingMessage } from "../guard/review-findings.ts";
 import { addStackLogs } from "../logs/stack-logs.ts";
 import { jsonOption } from "../output/json-option.ts";
 import { keptFileLines } from "../output/kept-files.ts";
 import { redactDiff, type ValueFlags, withValueFlag } from "../output/redact-values.ts";
-import { dryRun, tryDryRun } from "../plan/dry-run.ts";
-import { makePlan } from "../plan/make-plan.ts";
-import { reportUncheckedImages } from "../plan/unchecked-images.ts";
 import { type DisplayConfig, loadDisplayConfig } from "../project/display-config.ts";
-import { type UpFlags, withUpFlags } from "../project/load-project.ts";
-import {
-  openProject,
-  type ProjectFlags,
-  resolveStackName,
-  withProjectFlags,
-} from "../project/open-project.ts";
-import { type ComposeFiles, readComposeFiles, readModel } from "../project/read-files.ts";
 import { choosesProject } from "../project/short-names.ts";
 import { defaultStackHelp, stackAndReleases } from "../project/stack-and-services.ts";
-import { deployStack } from "../rollout/deploy-stack.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
-import { listReleases, throwIfReleaseInProgress } from "../stacks/release-calls.ts";
-import { listStackServices } from "../stacks/stack-state.ts";
-import { redactStoredValues } from "../stacks/stored-values.ts";
 import { escapeControlInLines } from "../text/escape-control.ts";
 import { printMessage } from "../text/print-message.ts";
+import { deployStack } from "./deploy-stack.ts";
 import { addStackLists } from "./stack-lists.ts";
 import { addStackReleases, diffReleases } from "./stack-releases.ts";
 import { addStackRemoval } from "./stack-removal.ts";

@@ -1,10 +1,8 @@
 import type { Command } from "commander";
 import { isReleaseInProgress } from "../../api/wire/release.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { changesBetween } from "../../project/plan/object-changes.ts";
-import { invalid } from "../../project/values/values.ts";
-import type { DiffSession } from "../deploy/diff-json.ts";
-import { followRelease } from "../deploy/follow-release.ts";
+import { type ProjectFlags, withProjectFlags } from "../../operations/project/open-project.ts";
+import { followRelease } from "../../operations/releases/follow-release.ts";
 import {
   historyColumns,
   historyRows,
@@ -12,18 +10,20 @@ import {
   releaseDetailsText,
   releaseDiffText,
   uncomparedText,
-} from "../deploy/release-texts.ts";
+} from "../../operations/releases/release-texts.ts";
+import { readOutageMessages } from "../../operations/releases/serving.ts";
+import { changesExitCode } from "../../operations/releases/submit.ts";
+import { getRelease, listReleases } from "../../operations/stacks/release-calls.ts";
+import { redactStoredValues } from "../../operations/stacks/stored-values.ts";
+import { awaitRoutes } from "../../operations/wait/await-outcome.ts";
+import { warnOfObsoleteTasks } from "../../operations/wait/unconfirmed-stops.ts";
+import { changesBetween } from "../../project/plan/object-changes.ts";
+import { invalid } from "../../project/values/values.ts";
+import type { DiffSession } from "../deploy/diff-json.ts";
 import { addRollback, parseReleaseNumber } from "../deploy/rollback.ts";
-import { readOutageMessages } from "../deploy/serving.ts";
-import { changesExitCode } from "../deploy/submit.ts";
 import { redactDiff, type ValueFlags, withValueFlag } from "../output/redact-values.ts";
-import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { defaultStackHelp, stackAndReleases } from "../project/stack-and-services.ts";
-import { awaitRoutes } from "../rollout/await-outcome.ts";
-import { warnOfObsoleteTasks } from "../rollout/unconfirmed-stops.ts";
 import { type OpenSession, printList, type Session } from "../session.ts";
-import { getRelease, listReleases } from "../stacks/release-calls.ts";
-import { redactStoredValues } from "../stacks/stored-values.ts";
 import { escapeControlInLines } from "../text/escape-control.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";
 

@@ -2,24 +2,28 @@ import type { Command } from "commander";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import { hasReason, ignoring } from "../../client/routes/api-error.ts";
-import { checkAllExist } from "../input/check-all-exist.ts";
-import { confirm } from "../input/confirm.ts";
-import { pause } from "../pause.ts";
-import { suggestNames } from "../project/name-suggestions.ts";
-import { type ProjectFlags, resolveStackName, withProjectFlags } from "../project/open-project.ts";
-import { retryFor } from "../retry-request.ts";
-import { hasEnded } from "../rollout/evaluate-service.ts";
+import { pause } from "../../operations/pause.ts";
+import {
+  type ProjectFlags,
+  resolveStackName,
+  withProjectFlags,
+} from "../../operations/project/open-project.ts";
+import { retryFor } from "../../operations/retry-request.ts";
+import { listExpiries, removeStackAndVolumes } from "../../operations/stacks/expiries.ts";
+import { removeReleases } from "../../operations/stacks/release-calls.ts";
+import { listStackServices } from "../../operations/stacks/stack-state.ts";
+import { printRetainedVariables } from "../../operations/stacks/stored-values.ts";
+import { listVolumes } from "../../operations/stacks/volume-calls.ts";
+import { hasEnded } from "../../operations/wait/evaluate-service.ts";
 import {
   isOnlyOnDownNodes,
   tasksByNode,
   warnOfRemovedStack,
-} from "../rollout/unconfirmed-stops.ts";
+} from "../../operations/wait/unconfirmed-stops.ts";
+import { checkAllExist } from "../input/check-all-exist.ts";
+import { confirm } from "../input/confirm.ts";
+import { suggestNames } from "../project/name-suggestions.ts";
 import { filterQuery, formatUserError, type OpenSession, type Session } from "../session.ts";
-import { listExpiries, removeStackAndVolumes } from "../stacks/expiries.ts";
-import { removeReleases } from "../stacks/release-calls.ts";
-import { listStackServices } from "../stacks/stack-state.ts";
-import { printRetainedVariables } from "../stacks/stored-values.ts";
-import { listVolumes } from "../stacks/volume-calls.ts";
 import { escapeControl } from "../text/escape-control.ts";
 
 const pollMs = 300;

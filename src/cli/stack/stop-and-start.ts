@@ -3,29 +3,40 @@ import { parse } from "yaml";
 import type { NodeJson } from "../../api/wire/node.ts";
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
-import { serviceNameOf } from "../../project/names.ts";
-import { startOutcome } from "../deploy/start-outcome.ts";
-import { defaultTimeout, gracePeriodsOf, parseWaitTimeout } from "../deploy/submit.ts";
-import { type ChangeGuardFlags, withChangeGuardFlags } from "../guard/choose-action.ts";
-import { guardShutdown } from "../guard/guarded-writes.ts";
-import { Progress } from "../output/progress.ts";
-import { pause } from "../pause.ts";
-import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
-import { namesInStack, stackAndServices } from "../project/stack-and-services.ts";
-import { withRetry } from "../retry-request.ts";
+import {
+  type ChangeGuardFlags,
+  withChangeGuardFlags,
+} from "../../operations/guard/choose-action.ts";
+import { guardShutdown } from "../../operations/guard/guarded-writes.ts";
+import { pause } from "../../operations/pause.ts";
+import { type ProjectFlags, withProjectFlags } from "../../operations/project/open-project.ts";
+import {
+  defaultTimeout,
+  gracePeriodsOf,
+  parseWaitTimeout,
+} from "../../operations/releases/submit.ts";
+import { withRetry } from "../../operations/retry-request.ts";
+import { getRelease, listReleases } from "../../operations/stacks/release-calls.ts";
+import { listStackServices } from "../../operations/stacks/stack-state.ts";
 import {
   awaitOutcome,
   type Observation,
   routesOfServices,
   type WaitLimits,
-} from "../rollout/await-outcome.ts";
-import { convergenceOf } from "../rollout/convergence.ts";
-import { isJob } from "../rollout/evaluate-service.ts";
-import type { ChangeState } from "../rollout/outcome.ts";
-import { isOnlyOnDownNodes, tasksByNode, warnOfUnreachable } from "../rollout/unconfirmed-stops.ts";
+} from "../../operations/wait/await-outcome.ts";
+import { convergenceOf } from "../../operations/wait/convergence.ts";
+import { isJob } from "../../operations/wait/evaluate-service.ts";
+import type { ChangeState } from "../../operations/wait/outcome.ts";
+import {
+  isOnlyOnDownNodes,
+  tasksByNode,
+  warnOfUnreachable,
+} from "../../operations/wait/unconfirmed-stops.ts";
+import { serviceNameOf } from "../../project/names.ts";
+import { startOutcome } from "../deploy/start-outcome.ts";
+import { Progress } from "../output/progress.ts";
+import { namesInStack, stackAndServices } from "../project/stack-and-services.ts";
 import { filterQuery, type OpenSession, type Session } from "../session.ts";
-import { getRelease, listReleases } from "../stacks/release-calls.ts";
-import { listStackServices } from "../stacks/stack-state.ts";
 import { escapeControl } from "../text/escape-control.ts";
 
 type Verb = "stop" | "start";

@@ -2,11 +2,11 @@ import type { Command } from "commander";
 import type { AcmeJson, AcmeSetJson } from "../../api/wire/swarm-acme.ts";
 import { cleanPem } from "../../base/decode-text.ts";
 import { ClusterError, invalidArgument } from "../../base/errors.ts";
+import { adaptivePollDelay } from "../../operations/pause.ts";
 import { invalid } from "../../project/values/values.ts";
 import { readFlagFile } from "../input/flag-file.ts";
 import { jsonOption } from "../output/json-option.ts";
 import { formatSummary } from "../output/summary.ts";
-import { adaptivePollDelay } from "../pause.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
 
 interface SetOptions {

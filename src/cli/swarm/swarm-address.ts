@@ -1,9 +1,9 @@
 import type { Command } from "commander";
 import type { AddressJson, AddressSpecJson } from "../../api/wire/swarm-address.ts";
 import { ignoreUnknownRoute } from "../../client/routes/api-error.ts";
+import { pause } from "../../operations/pause.ts";
+import { withRetry } from "../../operations/retry-request.ts";
 import { invalid, parseDuration } from "../../project/values/values.ts";
-import { pause } from "../pause.ts";
-import { withRetry } from "../retry-request.ts";
 import { type ListingFlags, type OpenSession, printList, type Session } from "../session.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";
 

@@ -1,12 +1,12 @@
 import type { Command } from "commander";
 import { clausesOf } from "../../base/message-layout.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
+import type { ObjectKind } from "../../operations/stacks/object-names.ts";
+import { listVolumes } from "../../operations/stacks/volume-calls.ts";
 import { parseDuration } from "../../project/values/values.ts";
 import { suggestNames } from "../project/name-suggestions.ts";
 import { fullServiceNames, fullVolumeNames, serviceStacks } from "../project/short-names.ts";
 import type { OpenSession, Session } from "../session.ts";
-import type { ObjectKind } from "../stacks/object-names.ts";
-import { listVolumes } from "../stacks/volume-calls.ts";
 
 interface SilenceFlags {
   readonly kind?: string;

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ClusterMetricsJson } from "../../api/wire/metrics.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
-import { pause } from "../pause.ts";
+import { pause } from "../../operations/pause.ts";
 import { formatUserError, type Session } from "../session.ts";
 import { fetchMetrics, queryOf } from "./fetch-metrics.ts";
 import { drawScreen, screenSize, takeScreen } from "./full-screen.ts";

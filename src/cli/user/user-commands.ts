@@ -5,13 +5,16 @@ import type { LoginJson, UsersJson } from "../../api/wire/user.ts";
 import { decodeLeniently } from "../../base/decode-text.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
+import {
+  type ChangeGuardFlags,
+  withChangeGuardFlags,
+} from "../../operations/guard/choose-action.ts";
+import { guardedWrite } from "../../operations/guard/guarded-writes.ts";
+import { pause } from "../../operations/pause.ts";
+import { withRetry } from "../../operations/retry-request.ts";
 import { invalid } from "../../project/values/values.ts";
 import { checkUserName } from "../access/user-name.ts";
-import { type ChangeGuardFlags, withChangeGuardFlags } from "../guard/choose-action.ts";
-import { guardedWrite } from "../guard/guarded-writes.ts";
 import { readBounded, readFlagBytes } from "../input/flag-file.ts";
-import { pause } from "../pause.ts";
-import { withRetry } from "../retry-request.ts";
 import {
   collect,
   forEachName,

@@ -1,7 +1,7 @@
+import { adaptivePollDelay } from "../../operations/pause.ts";
+import { withRetry } from "../../operations/retry-request.ts";
 import { Progress } from "../output/progress.ts";
 import { shortBackupId } from "../output/units.ts";
-import { adaptivePollDelay } from "../pause.ts";
-import { withRetry } from "../retry-request.ts";
 import type { Session, WaitFlags } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { backupProgressText } from "./volume-texts.ts";

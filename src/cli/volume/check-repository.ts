@@ -4,9 +4,9 @@ import type {
   RepositoryCheckRequestJson,
   RepositoryDamageJson,
 } from "../../api/wire/swarm-repository.ts";
+import { adaptivePollDelay } from "../../operations/pause.ts";
+import { withRetry } from "../../operations/retry-request.ts";
 import { formatAge, parseTime, shortBackupId } from "../output/units.ts";
-import { adaptivePollDelay } from "../pause.ts";
-import { withRetry } from "../retry-request.ts";
 import type { OpenSession, Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { timeText } from "./back-up-volume.ts";

@@ -1,6 +1,6 @@
 import { ClusterError } from "../../base/errors.ts";
+import { warnIfUnknown } from "../../operations/stacks/object-names.ts";
 import type { Session } from "../session.ts";
-import { warnIfUnknown } from "../stacks/object-names.ts";
 
 /** Runs `volume forget`. */
 export async function forgetBackups(

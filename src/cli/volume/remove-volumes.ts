@@ -2,10 +2,10 @@ import { isTracked, type RemovedCopyJson } from "../../api/wire/cluster-volume.t
 import { failedPrecondition } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
 import { hasReason, isNotFound } from "../../client/routes/api-error.ts";
+import { retryFor } from "../../operations/retry-request.ts";
 import { invalid } from "../../project/values/values.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
 import { shortId } from "../output/units.ts";
-import { retryFor } from "../retry-request.ts";
 import { forEachName, type Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 

@@ -1,8 +1,8 @@
+import { listVolumes } from "../../operations/stacks/volume-calls.ts";
 import { invalid } from "../../project/values/values.ts";
 import { confirm, mayAsk } from "../input/confirm.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
 import type { Session } from "../session.ts";
-import { listVolumes } from "../stacks/volume-calls.ts";
 import { parseBackupChoice } from "./backup-choice.ts";
 import { parseCopy } from "./remove-volumes.ts";
 import { restoreAllLost } from "./restore-all.ts";

@@ -1,7 +1,7 @@
 import { type Command, Option } from "commander";
+import { getVolumes } from "../../operations/stacks/volume-calls.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
 import type { OpenSession, Session, WaitFlags } from "../session.ts";
-import { getVolumes } from "../stacks/volume-calls.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { parseCopy } from "./remove-volumes.ts";
 import { withUndoHint } from "./undo-hint.ts";

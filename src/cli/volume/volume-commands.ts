@@ -3,6 +3,7 @@ import type { VolumeJson } from "../../api/wire/volume.ts";
 import { failedPrecondition } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
 import { hasStatus, ignoring } from "../../client/routes/api-error.ts";
+import { getVolumes } from "../../operations/stacks/volume-calls.ts";
 import { invalid, parseLabels } from "../../project/values/values.ts";
 import { checkAllExist } from "../input/check-all-exist.ts";
 import { addInspect } from "../output/inspect.ts";
@@ -17,7 +18,6 @@ import {
   printList,
   type Session,
 } from "../session.ts";
-import { getVolumes } from "../stacks/volume-calls.ts";
 import { formatHelp } from "../text/list.ts";
 import { addBackupCommands } from "./backup-commands.ts";
 import { addVolumeCopy } from "./copy.ts";

@@ -1,8 +1,8 @@
 import type { ClusterVolumeJson, TransferStartedJson } from "../../api/wire/cluster-volume.ts";
+import { awaitOutcome } from "../../operations/wait/await-outcome.ts";
+import type { ChangeState } from "../../operations/wait/outcome.ts";
+import { waitForRestarts } from "../../operations/wait/wait-for-restarts.ts";
 import { Progress } from "../output/progress.ts";
-import { awaitOutcome } from "../rollout/await-outcome.ts";
-import type { ChangeState } from "../rollout/outcome.ts";
-import { waitForRestarts } from "../rollout/wait-for-restarts.ts";
 import type { Session } from "../session.ts";
 import { transferText } from "./volume-texts.ts";
 

@@ -1,10 +1,10 @@
 import { isHarmful, parseAnswers } from "../../api/syntax/findings.ts";
 import type { GuardFindingJson } from "../../api/wire/guard.ts";
 import { field } from "../../base/json-field.ts";
-import { chooseAction } from "../../cli/guard/choose-action.ts";
-import { withoutReview } from "../../cli/guard/guarded-writes.ts";
 import type { Session } from "../../cli/session.ts";
 import type { RequestExtras } from "../../client/routes/caller.ts";
+import { chooseAction } from "../../operations/guard/choose-action.ts";
+import { withoutReview } from "../../operations/guard/guarded-writes.ts";
 import type { OnUndo } from "../../project/schema/decode-objects.ts";
 import { textField } from "./fields.ts";
 

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import type { WebSocket } from "ws";
-import { pause } from "../../cli/pause.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
+import { pause } from "../../operations/pause.ts";
 import { clusterChanges } from "./cluster-changes.ts";
 import {
   type ClusterSnapshot,

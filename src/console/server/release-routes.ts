@@ -2,17 +2,17 @@ import { maskJson } from "../../api/syntax/variables/mask.ts";
 import type { RollbackJson } from "../../api/wire/console-stack.ts";
 import type { ReleaseCreatedJson, ReleaseJson } from "../../api/wire/release.ts";
 import { field } from "../../base/json-field.ts";
-import { changesText, releaseDiffText } from "../../cli/deploy/release-texts.ts";
-import { lossesOf, lossText } from "../../cli/deploy/rollback/guard-rollback.ts";
-import { renderTodaysValues } from "../../cli/deploy/rollback/todays-values.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
+import { changesText, releaseDiffText } from "../../operations/releases/release-texts.ts";
+import { lossesOf, lossText } from "../../operations/rollback/guard-rollback.ts";
+import { renderTodaysValues } from "../../operations/rollback/todays-values.ts";
 import {
   cancelRelease,
   createRelease,
   getRelease,
   listReleases,
-} from "../../cli/stacks/release-calls.ts";
-import { readMask, readValuesIfAllowed } from "../../cli/stacks/stored-values.ts";
-import { ApiError } from "../../client/routes/api-error.ts";
+} from "../../operations/stacks/release-calls.ts";
+import { readMask, readValuesIfAllowed } from "../../operations/stacks/stored-values.ts";
 import { checkStackName } from "../../project/names.ts";
 import { answerHeaders, splitFindings } from "./answers.ts";
 import { countField, textField } from "./fields.ts";

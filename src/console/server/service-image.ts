@@ -1,8 +1,8 @@
 import { field } from "../../base/json-field.ts";
-import { pinImage } from "../../cli/plan/pin-image.ts";
 import { updatedSpec } from "../../cli/service/update-spec.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
+import { pinImage } from "../../operations/plan/pin-image.ts";
 import { textField } from "./fields.ts";
 import type { JsonCall } from "./route.ts";
 import { sessionOf } from "./session-of.ts";

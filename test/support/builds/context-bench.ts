@@ -7,7 +7,6 @@ import { systemRandom } from "../../../src/base/random.ts";
 import { BuildKitApi } from "../../../src/builder/buildkit/buildkit-api.ts";
 import { BuildInputs } from "../../../src/builder/context/build-inputs.ts";
 import { ContextCache } from "../../../src/builder/context/context-cache.ts";
-import { type BuildCall, sendBuild } from "../../../src/cli/build/send-build.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import { buildSessions } from "../../../src/daemon/api/build-sessions.ts";
 import { LayerThread } from "../../../src/image/layers/layer-thread.ts";
@@ -17,6 +16,7 @@ import type {
   BuildRequest,
   BuildSource,
 } from "../../../src/model/images/build-request.ts";
+import { type BuildCall, sendBuild } from "../../../src/operations/build/send-build.ts";
 import type { AuditEntry } from "../../../src/rest/access/audit.ts";
 import { RestApp } from "../../../src/rest/app.ts";
 import { RestServer } from "../../../src/rest/server.ts";

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import type { NodeJson } from "../../../src/api/wire/node.ts";
 import type { ServiceJson, ServiceModeJson } from "../../../src/api/wire/service.ts";
 import type { TaskJson, TaskStateJson } from "../../../src/api/wire/task.ts";
-import { convergenceOf } from "../../../src/cli/rollout/convergence.ts";
-import { waitForService } from "../../../src/cli/rollout/wait.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import { ApiError } from "../../../src/client/routes/api-error.ts";
+import { convergenceOf } from "../../../src/operations/wait/convergence.ts";
+import { waitForService } from "../../../src/operations/wait/wait.ts";
 import { aSession } from "../../support/fakes/session.ts";
 
 const object = { Version: { Index: 1 }, CreatedAt: "", UpdatedAt: "" };

@@ -7,8 +7,8 @@ import {
   routesTimeoutMs,
   serviceGraceMs,
   type WaitState,
-} from "../../../src/cli/rollout/outcome.ts";
-import { notRunningMessages } from "../../../src/cli/rollout/wait-for-restarts.ts";
+} from "../../../src/operations/wait/outcome.ts";
+import { notRunningMessages } from "../../../src/operations/wait/wait-for-restarts.ts";
 import { having, type Parts, partOf, table } from "../../support/tables.ts";
 
 const hourMs = 3_600_000;

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { withholdPrivileges } from "../../../src/cli/plan/withhold.ts";
 import { specOfFlags } from "../../../src/cli/service/create-spec.ts";
 import { checkDaemonHasFlags } from "../../../src/cli/service/privilege-flags.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
+import { withholdPrivileges } from "../../../src/operations/plan/withhold.ts";
 import { privilegeSettingsOf } from "../../../src/project/values/privilege-settings.ts";
 
 describe("dockerd, which has no privileges of services,", () => {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { withToolService } from "../../../src/cli/deploy/run-tool.ts";
 import type { Session } from "../../../src/cli/session.ts";
 import { ApiClient, type CallOptions } from "../../../src/client/connection/client.ts";
 import { ApiError } from "../../../src/client/routes/api-error.ts";
+import { withToolService } from "../../../src/operations/deploy/run-tool.ts";
 import { tempFolder } from "../../support/folders.ts";
 
 describe("running a service of an inactive profile", () => {

@@ -1,5 +1,5 @@
 import type { ReleaseJson } from "../../../src/api/wire/release.ts";
-import { releaseBefore } from "../../../src/cli/deploy/rollback/plan-rollback.ts";
+import { releaseBefore } from "../../../src/operations/rollback/plan-rollback.ts";
 import { refused, table } from "../../support/tables.ts";
 
 const release = (number: number, given: Partial<ReleaseJson> = {}): ReleaseJson => ({

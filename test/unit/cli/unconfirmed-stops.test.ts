@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
-import { removeService, warnOfObsoleteTasks } from "../../../src/cli/rollout/unconfirmed-stops.ts";
-import { waitForService } from "../../../src/cli/rollout/wait.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import { ApiError } from "../../../src/client/routes/api-error.ts";
 import type { NodeStatus } from "../../../src/gen/skep/NodeStatus.ts";
 import type { TaskInput } from "../../../src/gen/skep/Task.ts";
+import {
+  removeService,
+  warnOfObsoleteTasks,
+} from "../../../src/operations/wait/unconfirmed-stops.ts";
+import { waitForService } from "../../../src/operations/wait/wait.ts";
 import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../support/fakes/builders.ts";
 import { aSession } from "../../support/fakes/session.ts";

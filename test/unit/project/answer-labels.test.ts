@@ -1,4 +1,4 @@
-import { readModel } from "../../../src/cli/project/read-files.ts";
+import { readModel } from "../../../src/operations/project/read-files.ts";
 import { refused, table } from "../../support/tables.ts";
 
 const services = `services:

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readModel } from "../../../src/cli/project/read-files.ts";
+import { readModel } from "../../../src/operations/project/read-files.ts";
 import { configText } from "../../../src/project/export/print-config.ts";
 import { managedVolumeBackupLabels } from "../../../src/project/specs/stack-backups.ts";
 import { mountOf } from "../../../src/project/specs/stack-mounts.ts";

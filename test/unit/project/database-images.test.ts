@@ -1,6 +1,6 @@
 import { must } from "../../../src/base/assert.ts";
-import { resolveImages } from "../../../src/cli/plan/look-up-images.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
+import { resolveImages } from "../../../src/operations/plan/look-up-images.ts";
 import { draftSpecs } from "../../../src/project/plan/check-project.ts";
 import {
   heldImageLines,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { composeKeys } from "../../../src/api/fields/compose-keys.ts";
 import { serviceKeys } from "../../../src/api/fields/compose-service-keys.ts";
-import { parseFiles } from "../../../src/cli/project/read-files.ts";
+import { parseFiles } from "../../../src/operations/project/read-files.ts";
 import { extensionPlaces } from "../../../src/project/schema/misplaced-keys.ts";
 import { having, table } from "../../support/tables.ts";
 import { read } from "./helpers.ts";

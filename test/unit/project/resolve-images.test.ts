@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { ServiceJson, ServiceSpecJson } from "../../../src/api/wire/service.ts";
-import { resolveImages } from "../../../src/cli/plan/look-up-images.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
+import { resolveImages } from "../../../src/operations/plan/look-up-images.ts";
 import { aSession } from "../../support/fakes/session.ts";
 
 function aSpec(name: string, image: string): ServiceSpecJson {

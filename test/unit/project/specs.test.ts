@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { NetworkJson } from "../../../src/api/wire/network.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../../src/api/wire/service.ts";
 import type { TaskJson, TaskStateJson } from "../../../src/api/wire/task.ts";
-import { evaluateCondition } from "../../../src/cli/rollout/wait-for-dependencies.ts";
+import { evaluateCondition } from "../../../src/operations/wait/wait-for-dependencies.ts";
 import { configText } from "../../../src/project/export/print-config.ts";
 import { compareSpecs } from "../../../src/project/plan/compare-specs.ts";
 import { hasChanges, missingExternals, planStack } from "../../../src/project/plan/plan-stack.ts";

@@ -6,7 +6,7 @@ import type {
   SwarmCheckQuery,
 } from "../../../api/wire/swarm-check.ts";
 import { must } from "../../../base/assert.ts";
-import { withRetry } from "../../retry-request.ts";
+import { withRetry } from "../../../operations/retry-request.ts";
 import type { Session } from "../../session.ts";
 import { callWithTimeout } from "../examine-hosts.ts";
 

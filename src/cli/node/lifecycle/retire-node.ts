@@ -2,11 +2,11 @@ import { drainLabel } from "../../../api/syntax/drain-label.ts";
 import type { ClusterVolumeJson } from "../../../api/wire/cluster-volume.ts";
 import type { NodeJson } from "../../../api/wire/node.ts";
 import { errorMessage } from "../../../base/errors.ts";
+import { warnOfLocalData } from "../../../operations/stacks/find-paths.ts";
+import { listVolumes } from "../../../operations/stacks/volume-calls.ts";
 import { confirm } from "../../input/confirm.ts";
 import { nodeRefOf } from "../../input/node-ref.ts";
 import type { Session } from "../../session.ts";
-import { warnOfLocalData } from "../../stacks/find-paths.ts";
-import { listVolumes } from "../../stacks/volume-calls.ts";
 import { readLeavingVolumes } from "../../volume/leaving-volumes.ts";
 import { waitForTransfer } from "../../volume/wait-for-transfer.ts";
 import {

@@ -1,5 +1,5 @@
 import type { ReleaseJson } from "../../../api/wire/release.ts";
-import { findOutages } from "../../../cli/rollout/outages.ts";
+import { findOutages } from "../../../operations/wait/outages.ts";
 import type { Cluster } from "../state/cluster.ts";
 import type { Health } from "../state/health.ts";
 

@@ -1,7 +1,7 @@
 import type { ProblemJson } from "../../../api/wire/problem.ts";
 import type { ProxyJson, RouteCertificateJson, RouteJson } from "../../../api/wire/route.ts";
 import type { ServiceJson } from "../../../api/wire/service.ts";
-import { evaluateService } from "../../../cli/rollout/evaluate-service.ts";
+import { evaluateService } from "../../../operations/wait/evaluate-service.ts";
 import type { Health } from "../state/health.ts";
 import { withProblems } from "../state/problems.ts";
 

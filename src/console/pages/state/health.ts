@@ -10,7 +10,7 @@ import {
   currentRunOf,
   evaluateService,
   newestBySlot,
-} from "../../../cli/rollout/evaluate-service.ts";
+} from "../../../operations/wait/evaluate-service.ts";
 import type { Cluster } from "./cluster.ts";
 
 /** The display category of a status, each with its own colour and icon. "busy" also covers warnings. */

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { platformOf } from "../../../../src/builder/bases/base-images.ts";
 import { type DeployDeps, deployKeyOf } from "../../../../src/builder/deploys/deploy-builds.ts";
 import { planBuild } from "../../../../src/builder/dockerfile/plan-build.ts";
-import type * as real from "../../../../src/cli/build/send-build.ts";
+import type * as real from "../../../../src/operations/build/send-build.ts";
 import {
   readBuildRequest,
   readCredentials,

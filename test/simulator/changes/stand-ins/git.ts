@@ -1,5 +1,5 @@
 import { basename } from "node:path";
-import type * as commits from "../../../../src/cli/project/git-commit.ts";
+import type * as commits from "../../../../src/operations/project/git-commit.ts";
 import type * as files from "../../../../src/project/checkout/git-ignored.ts";
 import { privateFiles } from "../../../support/changes/project.ts";
 

@@ -1,0 +1,37 @@
+import type { ServiceJson } from "../../api/wire/service.ts";
+import { systemClock } from "../../base/clock.ts";
+import type { Session } from "../../cli/session.ts";
+import { ResponseCache } from "../../client/connection/response-cache.ts";
+import { listServicesWithStatus, listStackServices } from "../stacks/stack-state.ts";
+import { isJob } from "../wait/evaluate-service.ts";
+import { observeService } from "../wait/observe.ts";
+
+/**
+ * Prefetches in parallel everything that a deploy will read from a remote daemon, to save round trips. Errors are left
+ * for the actual reads to report. Call again after long builds to refresh the cache.
+ */
+export function prefetchStack(session: Session, stack: string): void {
+  const { client } = session;
+  if (client.host.startsWith("unix://")) return;
+  client.responseCache ??= new ResponseCache(systemClock);
+  const readJobs = async () => {
+    const jobs = (await listStackServices(session, stack)).filter(({ Spec }) => isJob(Spec));
+    await Promise.all(jobs.map(({ ID }) => observeService(session, ID)));
+  };
+  const { nodes, networks, secrets, configs, clusterVolumes } = client;
+  const lists = [nodes, networks, secrets, configs, clusterVolumes].map((kind) => kind.list());
+  void Promise.allSettled([readJobs(), client.releases.list(stack), ...lists]);
+}
+
+/**
+ * Disables the response cache. Resolves with the services' current status, for use if the deploy turns out to change
+ * nothing.
+ */
+export async function stopPrefetching(
+  session: Session,
+  stack: string,
+): Promise<ServiceJson[] | undefined> {
+  if (session.client.responseCache === undefined) return undefined;
+  session.client.responseCache = undefined;
+  return await listServicesWithStatus(session, stack).catch(() => undefined);
+}

@@ -1,0 +1,93 @@
+import { accepts, type GuardFindingKind, isHarmful } from "../../api/syntax/findings.ts";
+import type { GuardFindingJson } from "../../api/wire/guard.ts";
+import { confirm, mayAsk } from "../../cli/input/confirm.ts";
+import type { Session } from "../../cli/session.ts";
+import { acceptKey } from "../../project/schema/answers.ts";
+import type { OnUndo } from "../../project/schema/decode-objects.ts";
+import { flagsText } from "../../project/undo-checks/finding.ts";
+import { type ChangeGuardFlags, chooseAction, type GuardAction } from "./choose-action.ts";
+import { fetchOnUndoSetting } from "./deployed-setting.ts";
+
+const wordings = {
+  change: { question: "Go on anyway?", outcome: "nothing was changed" },
+  deploy: { question: "Deploy anyway?", outcome: "nothing was deployed" },
+  rollback: { question: "Roll back anyway?", outcome: "nothing was rolled back" },
+};
+
+export interface ReviewOptions {
+  readonly noun?: keyof typeof wordings;
+  /** The `x-skep-on-undo` of the compose files. Defaults to the setting in each affected stack's current release. */
+  readonly setting?: OnUndo | undefined;
+  /** Whether the command reads compose files, in which the user can answer. */
+  readonly readsFiles?: boolean;
+  /** The kinds of finding that are the command's very purpose. */
+  readonly requested?: readonly GuardFindingKind[];
+  /** The kinds of finding that would only repeat the command line, and are not even shown. */
+  readonly ignored?: readonly GuardFindingKind[];
+}
+
+/** Shows the change guard's findings before a change. Throws unless all of them are accepted. A dry run only warns. */
+export async function reviewFindings(
+  session: Session,
+  all: readonly GuardFindingJson[],
+  flags: ChangeGuardFlags,
+  options: ReviewOptions = {},
+): Promise<void> {
+  const { noun = "change", ignored = [] } = options;
+  const findings = all.filter((finding) => !isAmong(ignored, finding));
+  const open = findings.filter(
+    (finding) => !finding.Answered && !flags.accept?.some((name) => accepts(name, nameOf(finding))),
+  );
+  const actions = await chooseActions(session, open, flags, options);
+  const refused = open.filter((finding) => actions.get(finding) === "refuse");
+  const { question, outcome } = wordings[noun];
+  const messages = findings.map((finding) =>
+    actions.has(finding) ? findingMessage(finding) : finding.Text,
+  );
+  if (refused.length > 0) {
+    const advice = answerAdvice(refused, options.readsFiles ?? false);
+    if (!flags.dryRun) throw new Error([...messages, `${outcome}; ${advice}`].join("\n"));
+    messages.push(`the ${noun} would be refused for that; ${advice}`);
+  }
+  for (const message of messages) session.warn(message);
+  if (!flags.dryRun && [...actions.values()].includes("ask")) await confirm(question, flags);
+}
+
+export function findingMessage({ Text, Advice }: GuardFindingJson): string {
+  return Advice === "" ? Text : `${Text}; ${Advice}`;
+}
+
+/** The name by which an answer accepts the finding. */
+export function nameOf({ Name, Kind }: GuardFindingJson): string {
+  return Name || `${Kind}:*`;
+}
+
+async function chooseActions(
+  session: Session,
+  findings: readonly GuardFindingJson[],
+  flags: ChangeGuardFlags,
+  { setting: ofFiles, requested = [] }: ReviewOptions,
+): Promise<Map<GuardFindingJson, GuardAction>> {
+  const actions = new Map<GuardFindingJson, GuardAction>();
+  for (const [stack, ofStack] of Map.groupBy(findings, ({ Stack }) => Stack)) {
+    const setting = ofFiles ?? (await fetchOnUndoSetting(session, stack));
+    for (const finding of ofStack) {
+      const severity = isHarmful(finding.Kind) ? "harm" : "notice";
+      const effect = isAmong(requested, finding) ? "purpose" : severity;
+      actions.set(finding, chooseAction({ flags, setting, canAsk: mayAsk(flags), effect }));
+    }
+  }
+  return actions;
+}
+
+function answerAdvice(refused: readonly GuardFindingJson[], readsFiles: boolean): string {
+  const names = [...new Set(refused.map(nameOf))];
+  const flag = `if you mean it, add ${flagsText("--accept", names)}`;
+  if (!readsFiles) return flag;
+  const entries = [...new Set(refused.map((finding) => finding.Answer ?? nameOf(finding)))];
+  return `${flag}; or add to this list in the compose file, keeping its other entries: \`${acceptKey}: ${JSON.stringify(entries)}\``;
+}
+
+function isAmong(kinds: readonly string[], { Kind }: GuardFindingJson): boolean {
+  return kinds.includes(Kind);
+}

@@ -1,0 +1,35 @@
+import type { DryRunResponseJson } from "../../api/wire/dry-run.ts";
+import type { Session } from "../../cli/session.ts";
+import { ignoring } from "../../client/routes/api-error.ts";
+import { changesService, type StackPlan, specToSend } from "../../project/plan/plan-stack.ts";
+
+/** Asks the leader where a plan's tasks would run, and which of its secrets have changed content. */
+export async function dryRun(
+  session: Session,
+  plan: StackPlan,
+  prune: boolean,
+): Promise<DryRunResponseJson> {
+  return await session.client.services.dryRun({
+    // Send the current spec for unchanged services. A deploy does not update them, even if the planned spec differs in
+    // form.
+    Services: plan.services.map((step) =>
+      changesService(step) ? specToSend(step) : step.present?.Spec,
+    ),
+    RemovedServices: prune ? plan.orphans.map(({ ID }) => ID) : [],
+    // The existing secrets whose data only the leader can compare ("check"), or whose labels change.
+    Secrets: plan.secrets
+      .filter(({ action }) => action === "check" || action === "labels")
+      .map(({ request }) => request),
+    // Only the leader knows whether a config's different content is stale.
+    Configs: plan.configs
+      .filter(({ action }) => action === "changed")
+      .map(({ request }) => request),
+  });
+}
+
+/** Like `dryRun`, but resolves with undefined for dockerd, which does not have this route. */
+export async function tryDryRun(
+  ...args: Parameters<typeof dryRun>
+): Promise<DryRunResponseJson | undefined> {
+  return await dryRun(...args).catch(ignoring(404, 405));
+}

@@ -1,0 +1,172 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Command } from "commander";
+import { type InputsJson, noImports, type ValuesJson } from "../../api/wire/variables.ts";
+import { collect, type Session } from "../../cli/session.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
+import { chooseServices } from "../../project/plan/choose-services.ts";
+import { type UpNotes, upNotes } from "../../project/plan/present-services.ts";
+import { problemLine } from "../../project/problems.ts";
+import type { StackModel } from "../../project/schema/stack-model.ts";
+import { noContext, type UpContext } from "../../project/semantics/draft.ts";
+import { noInputs, storeChange } from "../../project/variables/changed-inputs.ts";
+import { checkoutNotes } from "../../project/variables/checkout-notes.ts";
+import type { Store } from "../../project/variables/fill/source-records.ts";
+import { checkNothingHidden } from "../../project/variables/hidden-texts.ts";
+import { readCheckout } from "../../project/variables/read-checkout.ts";
+import type { Redeploy } from "../../project/variables/recorded/build-records.ts";
+import {
+  secretVersions,
+  withSecretVersions,
+} from "../../project/variables/recorded/build-records.ts";
+import { inputGroups, releasedServices } from "../../project/variables/recorded/input-groups.ts";
+import { secretValues } from "../../project/variables/stored-files.ts";
+import { listStackServices } from "../stacks/stack-state.ts";
+import { missingFileFallback } from "./missing-files.ts";
+import type { Project } from "./open-project.ts";
+import { openPreview, type Preview, type PreviewFlags } from "./preview.ts";
+import { readModel } from "./read-files.ts";
+import { checkoutOf, readDeployValues } from "./read-variables.ts";
+
+export interface UpFlags extends PreviewFlags {
+  readonly profile?: readonly string[];
+  readonly asCompose?: boolean;
+  readonly deps?: boolean;
+  readonly prune?: boolean;
+}
+
+/** A project parsed with `docker compose up` semantics, together with the stack's stored variables. */
+export interface LoadedProject extends UpNotes, Pick<Project, "setting"> {
+  readonly model: StackModel;
+  /** The files and variables to record in the release. Undefined if the user may not read the stack's variables. */
+  readonly inputs: InputsJson | undefined;
+  /** The stack's revision, with which the leader detects concurrent changes. */
+  readonly revision: string | undefined;
+  readonly preview: Preview;
+  /** This deploy's inputs alongside those of the current release, for comparing them. */
+  readonly redeploy: Redeploy;
+  readonly secretVersions: ValuesJson;
+}
+
+/** Adds `--profile`, `--no-deps` and `--as-compose`. */
+export function withUpFlags(command: Command): Command {
+  return command
+    .option(
+      "--profile <name>",
+      "include the services of this profile, or * for all profiles (default: COMPOSE_PROFILES)",
+      collect,
+    )
+    .option(
+      "--no-deps",
+      "leave out the services that the named ones depend on, and do not wait for them",
+    )
+    .option(
+      "--as-compose",
+      "also apply Compose semantics to services that have those of `stack deploy`, which restarts them",
+    );
+}
+
+/**
+ * Reads a project as `docker compose up` does. The `named` services are enabled regardless of profiles. Throws all file
+ * errors together.
+ */
+export async function loadProject(
+  session: Session,
+  project: Project,
+  flags: UpFlags,
+  named: readonly string[] = [],
+): Promise<LoadedProject> {
+  const { stack } = project;
+  const baseContext = { ...noContext, stack, named, convertsAll: flags.asCompose ?? false };
+  const [services, nodes, { values, current, lines }, releases] = await Promise.all([
+    listStackServices(session, stack),
+    readNodeCapabilities(session),
+    readDeployValues(session, project, flags.envFrom),
+    // The deploy itself reports this error.
+    session.client.releases.list(stack).catch(() => []),
+  ]);
+  const retainedFileNotes = new Set<string>();
+  const keepsFile = missingFileFallback(project.folder, releases, (line) =>
+    retainedFileNotes.add(line),
+  );
+  const context = {
+    ...baseContext,
+    keepsFile,
+    deployedSpecs: services.map(({ Spec }) => Spec),
+    nodes,
+  };
+  const preview = openPreview(session, project, flags, values);
+  const checkout = checkoutOf(project, preview.isWithheld);
+  const reading = readCheckout(
+    checkout,
+    values ?? { Stored: {}, Imports: noImports, Release: 0, Hidden: [] },
+    (setting) => ({ ...context, profiles: profilesOf(setting, flags) }),
+  );
+  const { model, problems, setting, inputs, store } = reading;
+  session.hide?.(secretValues(inputs, [stack, ...project.sources.map(({ text }) => text)]));
+  checkNothingHidden(project.sources, context.deployedSpecs);
+  problems.refuseDropped();
+  problems.check();
+  const notes = upNotes(model, reading.context, flags);
+  const variableNotes = checkoutNotes(checkout, reading);
+  const releasedNames = releasedServices(releases, services).map(({ Spec }) => Spec.Name);
+  // Before the first release, `values.Inputs` belongs to the stack that `--env-from` names, so ignore it.
+  const releasedInputs = values?.Release ? store.before.Inputs : undefined;
+  const redeploy = { reading, groups: inputGroups(releasedInputs ?? noInputs, releasedNames) };
+  const versions = secretVersions(redeploy);
+  return {
+    ...notes,
+    model: withSecretVersions(model, versions),
+    redeploy,
+    secretVersions: versions,
+    setting,
+    preview,
+    revision: values?.Revision,
+    inputs: current && { ...inputs, ...changeFields(current, store.after), Preview: preview.kind },
+    lines: [...lines, ...variableNotes.lines, ...notes.lines, ...retainedFileNotes],
+    warnings: [...problems.warnings.map(problemLine), ...variableNotes.warnings, ...notes.warnings],
+  };
+}
+
+// What the release stores when it succeeds.
+function changeFields(before: Store, after: Store): Partial<InputsJson> {
+  const stateOf = ({ Stored, Imports, Sources = [] }: Store) => [Stored, Imports, Sources];
+  if (isDeepStrictEqual(stateOf(before), stateOf(after))) return {};
+  const { Set: values, Unset, Imports } = storeChange(before, after);
+  return { Changed: [...Object.keys(values), ...Unset], NextImports: Imports };
+}
+
+/** Reads the project as for its first deploy, without asking a cluster. */
+export function loadProjectOffline(
+  project: Project,
+  flags: UpFlags,
+  named: readonly string[],
+): ReturnType<typeof readModel> {
+  const { stack, setting } = project;
+  const context = { ...noContext, stack, profiles: profilesOf(setting, flags), named };
+  const { model, warnings } = readModel({ ...project, context }, "up");
+  return {
+    model: chooseServices({ stack, services: [], releases: [] }, model, named, {
+      withDependencies: flags.deps ?? true,
+    }).model,
+    warnings: [...warnings, ...upNotes(model, context, flags).warnings],
+  };
+}
+
+function profilesOf(setting: Project["setting"], flags: UpFlags): string[] {
+  return (flags.profile ?? [setting("COMPOSE_PROFILES") ?? ""])
+    .flatMap((list) => list.split(","))
+    .flatMap((name) => name.trim() || []);
+}
+
+/** The capabilities of the nodes that affect how a project is interpreted. */
+export async function readNodeCapabilities({ client }: Session): Promise<UpContext["nodes"]> {
+  const nodes = await client.nodes.list().catch((error: unknown) => {
+    if (error instanceof ApiError) return [];
+    throw error;
+  });
+  return nodes.map(({ Description }) => ({
+    hostname: Description.Hostname ?? "",
+    architecture: Description.Platform?.Architecture ?? "",
+    allowsDevices: Description.Offers?.AllowsDevices ?? false,
+  }));
+}

@@ -1,0 +1,102 @@
+import { accepts, findingName } from "../../api/syntax/findings.ts";
+import type { ManualChangeJson, ReleaseCreatedJson, ReleaseJson } from "../../api/wire/release.ts";
+import { choose, mayAsk } from "../../cli/input/confirm.ts";
+import { withFieldsOf } from "../../project/undo-checks/copy-fields.ts";
+import { flagsText } from "../../project/undo-checks/finding.ts";
+import {
+  manualChangesSinceDeploy,
+  undoneChanges,
+  undoneText,
+} from "../../project/undo-checks/manual-changes.ts";
+import { chooseAction } from "../guard/choose-action.ts";
+import { fetchOnUndoSetting, onUndoSettingOf } from "../guard/deployed-setting.ts";
+import type { RollbackPlan, RollbackRun } from "./rollback-run.ts";
+import { dryRunRollback, withNetworkNames } from "./rollback-run.ts";
+
+/**
+ * Reports the manual changes that a rollback would undo. Resolves with a plan that preserves those
+ * the user chooses to keep. Throws if the on-undo setting or the user refuses to lose the rest.
+ */
+export async function guardRollback(
+  run: RollbackRun,
+  initialPlan: RollbackPlan,
+): Promise<RollbackPlan> {
+  const { session, flags } = run;
+  const plan = flags.keepChanges ? await replanToPreserve(run, initialPlan) : initialPlan;
+  const losses = lossesOf(run.releases, plan.dryRun);
+  const lines = losses.map(lossText);
+  const names = losses
+    .map(({ Name }) => findingName("undo", Name))
+    .filter((name) => !flags.accept?.some((answer) => accepts(answer, name)));
+  if (names.length === 0) {
+    for (const line of lines) session.warn(line);
+    return plan;
+  }
+  const advice = `to keep that, add \`--keep-changes\`; to undo it, add ${flagsText("--accept", [...new Set(names)])}`;
+  const canAsk = mayAsk(flags) && !flags.dryRun;
+  const setting =
+    (await fetchOnUndoSetting(session, run.stack, run.releases)) ??
+    onUndoSettingOf(plan.dryRun.Release);
+  // The prompt offers to keep the changes, so it takes the place of a refusal.
+  const asksInstead = canAsk && setting !== "warn";
+  const action = chooseAction({
+    flags,
+    setting: asksInstead ? "ask" : setting,
+    canAsk,
+    effect: "notice",
+  });
+  if (action === "refuse" && !flags.dryRun)
+    throw new Error([...lines, `nothing was rolled back; ${advice}`].join("\n"));
+  for (const line of lines) session.warn(line);
+  if (action !== "ask") {
+    if (action === "refuse") session.warn(`the rollback would be refused for that; ${advice}`);
+    return plan;
+  }
+  const answer = await choose("Keep these changes, or undo them too? [keep/undo]", [
+    "keep",
+    "undo",
+  ]);
+  if (answer === "undo") return plan;
+  return await guardRollback({ ...run, flags: { ...flags, keepChanges: true } }, plan);
+}
+
+/** The manual changes that the dry run of a rollback would undo. `releases` are sorted newest first. */
+export function lossesOf(
+  releases: readonly ReleaseJson[],
+  { Release, Unchanged }: ReleaseCreatedJson,
+): ManualChangeJson[] {
+  // The leader keeps secrets, unless the user has asked for the earlier ones.
+  const changes = manualChangesSinceDeploy(releases).filter(({ Kind }) => Kind !== "secret");
+  return Unchanged ? [] : undoneChanges(changes, Release);
+}
+
+export function lossText(change: ManualChangeJson): string {
+  return `this rollback ${undoneText(change)}`;
+}
+
+async function replanToPreserve(run: RollbackRun, plan: RollbackPlan): Promise<RollbackPlan> {
+  const losses = lossesOf(run.releases, plan.dryRun).filter(({ Kind }) => Kind === "service");
+  if (losses.length === 0) return plan;
+  const { Services = [], Rollback } = plan.request;
+  const { Release } = plan.dryRun;
+  const specs = Release.Services.flatMap(({ Name, Spec, PreviousSpec }) => {
+    const fields = losses.flatMap((loss) => (loss.Name === Name ? loss.Fields : []));
+    return Spec && PreviousSpec && fields.length > 0
+      ? withFieldsOf(Spec, PreviousSpec, fields)
+      : [];
+  });
+  return await dryRunRollback(run, plan.to, {
+    ...plan.request,
+    Services: [
+      ...Services.filter(({ Spec }) => !specs.some(({ Name }) => Name === Spec.Name)),
+      ...specs.map((spec) => ({ Spec: withNetworkNames(spec, Release) })),
+    ],
+    // Do not recreate services that were removed by hand.
+    Untouched: losses.flatMap(({ Name, Fields }) => (Fields.includes("removed") ? Name : [])),
+    Rollback: {
+      ...Rollback,
+      Values: run.flags.restoreValues ? "restore" : "keep",
+      KeepChanges: true,
+    },
+  });
+}

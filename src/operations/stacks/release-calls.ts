@@ -1,0 +1,91 @@
+import { randomUUID } from "node:crypto";
+import {
+  isReleaseInProgress,
+  type ReleaseCreatedJson,
+  type ReleaseJson,
+  type ReleaseOptionsJson,
+  type ReleaseRequestJson,
+} from "../../api/wire/release.ts";
+import type { Session } from "../../cli/session.ts";
+import { clientName } from "../../client/connection/client-name.ts";
+import { hasRegistryLogins } from "../../client/connection/registry-auth.ts";
+import { needsSkepd } from "../../client/connection/response-error.ts";
+import { ignoreUnknownRoute } from "../../client/routes/api-error.ts";
+import type { RequestExtras } from "../../client/routes/caller.ts";
+import { imageOf } from "../../project/plan/resolve-images.ts";
+import { withRetry } from "../retry-request.ts";
+import { delegateRegistryLogins, imagesOf } from "./delegate-logins.ts";
+
+/** The releases of a stack without their specs, newest first. */
+export async function listReleases(session: Session, stack: string): Promise<ReleaseJson[]> {
+  try {
+    return await session.client.releases.list(stack);
+  } catch (error) {
+    if (error instanceof Error && error.message === needsSkepd)
+      error.message += '; or deploy there with "skep stack deploy"';
+    throw error;
+  }
+}
+
+export function getRelease(
+  session: Session,
+  stack: string,
+  number: number,
+  { isBrief = false } = {},
+): Promise<ReleaseJson> {
+  return session.client.releases.inspect(stack, String(number), { brief: isBrief });
+}
+
+/** Requests a deploy or, with `to`, a rollback. Retries across leader changes; `RequestID` makes that idempotent. */
+export async function createRelease(
+  session: Session,
+  stack: string,
+  request: ReleaseRequestJson | ReleaseOptionsJson,
+  {
+    isDryRun,
+    to,
+    headers,
+  }: Pick<RequestExtras, "headers"> & {
+    readonly isDryRun: boolean;
+    readonly to?: number | undefined;
+  },
+): Promise<ReleaseCreatedJson> {
+  const { deploy, dryRunDeploy, rollBack, dryRunRollBack } = session.client.releases;
+  const body = { ...request, RequestID: randomUUID(), Client: clientName() };
+  const isDeploy = to === undefined && "Services" in body;
+  if (!isDryRun && (await hasRegistryLogins())) {
+    // Built images need no login. For a rollback, only a dry run reveals the images.
+    const images = isDeploy
+      ? body.Services.flatMap(({ Spec, BuildKey }) => (BuildKey ? [] : imageOf(Spec)))
+      : imagesOf((await withRetry(session, () => dryRunRollBack(stack, body, { to }))).Release);
+    await delegateRegistryLogins(session, stack, images);
+  }
+  const sendDeploy = isDryRun ? dryRunDeploy : deploy;
+  const sendRollback = isDryRun ? dryRunRollBack : rollBack;
+  return await withRetry(session, () =>
+    isDeploy ? sendDeploy(stack, body, { headers }) : sendRollback(stack, body, { to, headers }),
+  );
+}
+
+/** Undoes a release. Rejects unless it is being deployed. */
+export async function cancelRelease(
+  session: Session,
+  stack: string,
+  number: number,
+): Promise<void> {
+  await session.client.releases.cancel(stack, { Client: clientName(), Release: number });
+}
+
+/** Deletes a stack's release history, which also aborts a release in progress. */
+export async function removeReleases(session: Session, stack: string): Promise<void> {
+  await session.client.releases.removeAll(stack).catch(ignoreUnknownRoute);
+}
+
+/** Throws if a release of the stack is being deployed. */
+export function throwIfReleaseInProgress([newest]: readonly ReleaseJson[]): void {
+  if (newest === undefined || !isReleaseInProgress(newest)) return;
+  const { Number: number, Stack, User } = newest;
+  throw new Error(
+    `release ${number} of stack ${Stack}, by ${User}, is being deployed; try again when it has ended, or undo it with \`skep stack rollback ${Stack} --cancel ${number}\``,
+  );
+}

@@ -1,0 +1,74 @@
+import type { ServiceJson } from "../../api/wire/service.ts";
+import { Progress } from "../../cli/output/progress.ts";
+import { formatUserError, type Session } from "../../cli/session.ts";
+import { escapeControl } from "../../cli/text/escape-control.ts";
+import { awaitOutcome, routesOfServices } from "./await-outcome.ts";
+import { evaluateService, isJob } from "./evaluate-service.ts";
+import { type ChangeState, followUpGraceMs } from "./outcome.ts";
+
+/** A task without a health check runs for a moment even if it crashes on its data. */
+const stableMs = 2_000;
+/** After this time, the command names the services that are still starting, and ends. */
+const waitMaxMs = 120_000;
+
+/**
+ * Waits for the services whose tasks a command has stopped as a side effect, such as by moving their volume. The
+ * command's own work has succeeded, so this only warns about what does not run, and never rejects.
+ */
+export async function waitForRestarts(
+  session: Session,
+  isAffected: (service: ServiceJson) => boolean,
+  { quiet = false, untilMs }: { readonly quiet?: boolean; readonly untilMs?: number } = {},
+): Promise<void> {
+  const progress = new Progress(session);
+  let upSinceMs: number | undefined;
+  const observe = async () => {
+    const services = (await session.client.services.list({ status: true })).filter(isAffected);
+    const awaited = services.filter(isAwaited);
+    const down = awaited.filter((service) => !evaluateService(service).isUp);
+    upSinceMs = down.length === 0 ? (upSinceMs ?? session.now()) : undefined;
+    const isStable = upSinceMs !== undefined && session.now() - upSinceMs >= stableMs;
+    const lineOf = (service: ServiceJson) =>
+      `service ${service.Spec.Name} ${down.includes(service) ? "does not run yet" : "runs"}`;
+    // Only on a terminal, because scripts may read the last line of the command's own result.
+    if (!quiet && session.terminal) progress.show(awaited.map(lineOf));
+    const change: ChangeState =
+      awaited.length === 0 || isStable
+        ? { kind: "done" }
+        : { kind: "working", blockers: down.map(({ Standing }) => Standing?.Blocker) };
+    return { change, routes: routesOfServices(awaited), value: services };
+  };
+  try {
+    const limits = {
+      graceMs: followUpGraceMs,
+      untilMs: Math.min(untilMs ?? Number.POSITIVE_INFINITY, session.now() + waitMaxMs),
+    };
+    const { outcome, value: services } = await awaitOutcome(session, observe, limits);
+    const causes = outcome?.kind === "blocked" && outcome.part === "tasks" ? outcome.causes : [];
+    for (const text of [...causes, ...notRunningMessages(services, causes)])
+      session.warn(escapeControl(text));
+  } catch (error) {
+    session.warn(`cannot tell whether the services run again: ${formatUserError(error)}`);
+  }
+}
+
+/** A message for each service that does not run, unless one of `reported` is about it. */
+export function notRunningMessages(
+  services: readonly ServiceJson[],
+  reported: readonly string[],
+): string[] {
+  return services.flatMap((service) => {
+    const { Spec, Stopped, Standing } = service;
+    if (isJob(Spec) || Standing === undefined) return [];
+    if (Stopped) return `service ${Spec.Name} stays stopped until "skep stack start" starts it`;
+    const cause = Standing.Blocker?.Cause;
+    const isReported = cause !== undefined && reported.some((text) => text.startsWith(cause));
+    if (isReported || evaluateService(service).isUp) return [];
+    const problem = Standing.Problem || `service ${Spec.Name} does not run yet`;
+    return `${problem}; to see its tasks, run "skep service ps ${Spec.Name}"`;
+  });
+}
+
+function isAwaited({ Spec, Stopped, Standing }: ServiceJson): boolean {
+  return !isJob(Spec) && !Stopped && Standing !== undefined && !Standing.GivenUpTaskID;
+}
