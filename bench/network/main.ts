@@ -2,7 +2,7 @@ import { cpus, loadavg, release } from "node:os";
 import { parseArgs } from "node:util";
 import { must } from "../../src/base/assert.ts";
 import { runCommand } from "../../src/base/command.ts";
-import { formatTable } from "../../src/cli/text/table.ts";
+import { formatTable } from "../../src/client/text/table.ts";
 import { rotate } from "../../src/overlay/state/backends.ts";
 import { TestCluster } from "../../test/support/cluster/test-cluster.ts";
 import { createHosts, type TestNetwork } from "../../test/support/cluster/test-hosts.ts";

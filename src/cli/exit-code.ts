@@ -1,5 +1,6 @@
 import { CommanderError } from "commander";
 import { isClusterError } from "../base/errors.ts";
+import { Interrupted } from "../operations/session.ts";
 
 /** Errors of commander that concern commands and arguments, not flags. docker exits with 1 for them. */
 const argumentErrors = new Set([
@@ -13,9 +14,6 @@ const argumentErrors = new Set([
 export const closedPipeExitCode = 141;
 
 export const interruptedExitCode = 130;
-
-/** The user pressed Ctrl-C before the command's outcome was known. */
-export class Interrupted extends Error {}
 
 /**
  * A one-off container command could not be started. Exits with 125, so that scripts can distinguish this from the

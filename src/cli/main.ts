@@ -1,12 +1,12 @@
 import { CommanderError } from "commander";
 import { ApiClient } from "../client/connection/client.ts";
 import type { Endpoint } from "../client/connection/endpoint.ts";
+import { escapeControl, escapeOutput } from "../client/text/escape-control.ts";
 import { closedPipeExitCode, exitCodeOf, interruptedExitCode } from "./exit-code.ts";
 import { HiddenValues } from "./hidden-values.ts";
 import { makeProgram, withHelpLast } from "./program.ts";
 import { endpointOf, expandShortForm } from "./root-command.ts";
-import { formatUserError, type Session } from "./session.ts";
-import { escapeControl, escapeOutput } from "./text/escape-control.ts";
+import { formatUserError, printEmitted, type Session } from "./session.ts";
 import { printMessage } from "./text/print-message.ts";
 
 const completionTimeoutMs = 2_000;
@@ -78,6 +78,7 @@ function openSession(endpoint: Endpoint, interrupted: AbortSignal): Session {
     client,
     print: (text, isRaw) => void process.stdout.write(`${isRaw ? text : escapeOutput(text)}\n`),
     warn,
+    emit: printEmitted,
     note: (text) => void process.stderr.write(`${escapeOutput(text)}\n`),
     terminal: process.stdout.isTTY === true,
     columns: process.stdout.columns || 80, // It is 0 on terminals without a size.

@@ -1,15 +1,13 @@
 import type { Command } from "commander";
-import type { Masks } from "../api/syntax/variables/mask.ts";
 import { errorMessage } from "../base/errors.ts";
-import type { ApiClient } from "../client/connection/client.ts";
 import { ApiError } from "../client/routes/api-error.ts";
+import { escapeControlInLines } from "../client/text/escape-control.ts";
+import { isMessage, type Message, type OperationSession } from "../operations/session.ts";
 import { invalid } from "../project/values/values.ts";
-import { escapeControlInLines } from "./text/escape-control.ts";
 import { type Column, formatHelp, formatList, isTemplate } from "./text/list.ts";
 
 /** The daemon connection and terminal of a running command. */
-export interface Session {
-  readonly client: ApiClient;
+export interface Session extends OperationSession {
   /** Writes a line to standard output. Control characters are escaped unless `isRaw` is set. */
   print(text: string, isRaw?: boolean): void;
   /** Writes a line to standard error. */
@@ -20,20 +18,30 @@ export interface Session {
   readonly terminal: boolean;
   /** Width of the terminal. Redrawn lines must not be longer, or they would wrap. */
   readonly columns: number;
-  /** Aborted by the first Ctrl-C. */
-  readonly interrupted: AbortSignal;
   /**
    * Marks the command as unfinished: if stdout is closed from now on, it fails with this note instead of exiting with
    * 0.
    */
   readonly setUnfinished?: (note: string | undefined) => void;
-  /** Redacts these values from all further output and from the command's error message. */
-  readonly hide?: (values: readonly string[]) => void;
-  /** The masks for those values. `print` and `warn` apply `message`, so pass a program's output through `data`. */
-  readonly masks?: Masks;
   /** Like `print`, for a document whose fields the caller has masked. */
   readonly printMasked?: (text: string) => void;
-  now(): number;
+}
+
+/** The `emit` of a Session. It uses `this`, so a copy of the session with another `print` or `warn` stays consistent. */
+export function printEmitted(this: Pick<Session, "print" | "warn">, { kind, text }: Message): void {
+  if (kind === "warning") this.warn(text);
+  else this.print(text);
+}
+
+/** The session for an operation whose own events `show` prints. */
+export function showingEvents<Event extends { readonly kind: string }>(
+  session: Session,
+  show: (event: Event) => void,
+): OperationSession<Event> {
+  return {
+    ...session,
+    emit: (event) => (isMessage(event) ? session.emit(event) : show(event)),
+  };
 }
 
 /** Opens the session when a command runs, so that `--help` needs no daemon. */

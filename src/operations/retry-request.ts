@@ -1,8 +1,8 @@
 import { retry } from "../base/async/retry.ts";
 import { isClusterError } from "../base/errors.ts";
-import type { Session } from "../cli/session.ts";
 import { ApiError } from "../client/routes/api-error.ts";
 import { pause } from "./pause.ts";
+import type { OperationSession } from "./session.ts";
 
 const retryMs = 200;
 /** How long to tolerate a leaderless swarm or an unreachable daemon. */
@@ -12,7 +12,7 @@ const outageMsMax = 30_000;
  * Retries `read` through a leader election or daemon restart, since the cluster carries on with the operation being
  * watched.
  */
-export async function withRetry<T>(session: Session, read: () => Promise<T>): Promise<T> {
+export async function withRetry<T>(session: OperationSession, read: () => Promise<T>): Promise<T> {
   return await retryFor(session, read, {
     when: (error) =>
       error instanceof ApiError ? error.status === 503 : isClusterError(error, "UNAVAILABLE"),
@@ -23,7 +23,7 @@ export async function withRetry<T>(session: Session, read: () => Promise<T>): Pr
 
 /** Like `retry`, but with a timeout on the session's clock. On Ctrl-C, throws the last error. */
 export function retryFor<T>(
-  session: Session,
+  session: OperationSession,
   work: () => Promise<T>,
   limits: { timeoutMs: number; pauseMs: number; when?: (error: unknown) => boolean },
 ): Promise<T> {

@@ -72,21 +72,12 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   ],
   client: ["base", "api"],
   project: ["base", "api"],
-  cli: ["base", "api", "client", "project"],
-  dashboard: [
-    "base",
-    "api",
-    "client/routes",
-    "client/timeline",
-    "cli/logs/seen-lines.ts",
-    "cli/output/problem-groups.ts",
-    "cli/output/risk-lines.ts",
-    "cli/text/local-time.ts",
-    "cli/output/units.ts",
-    "cli/volume/volume-texts.ts",
-    "operations/wait/evaluate-service.ts",
-    "operations/wait/outages.ts",
-  ],
+  operations: ["base", "api", "client", "project"],
+  cli: ["base", "api", "client", "project", "operations"],
+  "cli/dashboard": ["base", "api", "client", "project", "operations", "console/server"],
+  console: [],
+  "console/server": ["base", "api", "client", "project", "operations"],
+  "console/pages": ["base", "api", "client/routes", "client/timeline", "client/text"],
   daemon: [
     ...["base", "model", "gen", "rpc", "ca", "raft", "store", "scheduler", "manager"],
     ...["image", "runtime", "network", "overlay", "local-networks", "dns", "worker", "rest"],
@@ -160,7 +151,7 @@ const banned = [
   /\bprocess\.env\b/,
   /\bprocess\.exit\b/,
 ];
-const mayUseBanned = ["base", "daemon", "cli", "client", "dashboard"];
+const mayUseBanned = ["base", "daemon", "cli", "client", "operations", "console"];
 
 const matchesMessage = [
   /\.(test|exec)\([^()]*\b(message|err|errorMessage)\b/i,
@@ -245,7 +236,7 @@ describe("the source tree", () => {
       (parent) => parents.filter((other) => other === parent).length > subfoldersMax,
     );
     assert.deepEqual(
-      [...new Set(crowded)].filter((one) => ![".", "cli", "dashboard"].includes(one)),
+      [...new Set(crowded)].filter((one) => ![".", "cli", "console/pages"].includes(one)),
       [],
     );
   });
@@ -270,7 +261,7 @@ describe("the source tree", () => {
   it("leaves the paths of the API to the client", () => {
     // The console's proxy passes on the paths that the client has built in the page.
     const wrong = files
-      .filter(({ path }) => /^(cli|project|dashboard)\//.test(path))
+      .filter(({ path }) => /^(cli|project|operations|console)\//.test(path))
       .filter(({ text }) => apiPath.test(text) || rawCall.test(text))
       .map(({ path }) => path);
     assert.deepEqual(wrong, ["console/server/proxy.ts"]);

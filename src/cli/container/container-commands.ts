@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { hasStatus } from "../../client/routes/api-error.ts";
+import { formatAge, shortId, truncated } from "../../client/text/units.ts";
 import { addInspect } from "../output/inspect.ts";
-import { formatAge, shortId, truncated } from "../output/units.ts";
 import { serviceInsteadOfContainer, withScopeFlags } from "../project/short-names.ts";
 import { addExec } from "../relay/exec.ts";
 import { taskIdOf } from "../relay/service-exec.ts";

@@ -18,11 +18,11 @@ import {
 } from "../../operations/releases/submit.ts";
 import { planRollback } from "../../operations/rollback/plan-rollback.ts";
 import type { RollbackFlags } from "../../operations/rollback/rollback-run.ts";
+import { Interrupted } from "../../operations/session.ts";
 import { cancelRelease, listReleases } from "../../operations/stacks/release-calls.ts";
 import { readValuesIfAllowed } from "../../operations/stacks/stored-values.ts";
 import { warnOfObsoleteTasks } from "../../operations/wait/unconfirmed-stops.ts";
 import { invalid } from "../../project/values/values.ts";
-import { Interrupted } from "../exit-code.ts";
 import { defaultStackHelp } from "../project/stack-and-services.ts";
 import type { OpenSession, Session } from "../session.ts";
 import { diffSession } from "./diff-json.ts";

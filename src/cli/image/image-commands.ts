@@ -4,13 +4,13 @@ import type { ImageDeleteJson, ImageSummaryJson } from "../../api/wire/image.ts"
 import { invalidArgument } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
+import { formatAge, shortId } from "../../client/text/units.ts";
 import { checkPlatformFlag, splitReference } from "../../project/values/image-names.ts";
 import { checkFlagFile } from "../input/flag-file.ts";
 import { untilFilter } from "../input/times.ts";
 import { followProgress, tarHeaders } from "../output/image-progress.ts";
 import { addInspect } from "../output/inspect.ts";
 import { writeOutputFile } from "../output/output-file.ts";
-import { formatAge, shortId } from "../output/units.ts";
 import {
   collect,
   filterQuery,

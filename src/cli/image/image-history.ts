@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { formatBytes } from "../../base/size.ts";
-import { formatAge, shortId, truncated } from "../output/units.ts";
+import { formatAge, shortId, truncated } from "../../client/text/units.ts";
 import { type OpenSession, printList } from "../session.ts";
 import { formatHelp } from "../text/list.ts";
 

@@ -1,6 +1,6 @@
 import { createInterface } from "node:readline";
 import { ClusterError } from "../../base/errors.ts";
-import { escapeControl } from "../text/escape-control.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
 
 interface AnswerFlags {
   readonly yes?: boolean;

@@ -1,7 +1,7 @@
 import { parseDateMs } from "../../base/date-text.ts";
 import { readDurationNanos, readGoDurationNanos } from "../../base/duration.ts";
+import { zonedTime } from "../../client/text/local-time.ts";
 import { invalid } from "../../project/values/values.ts";
-import { zonedTime } from "../text/local-time.ts";
 import { dayMs } from "./time-zones.ts";
 import { readWallTime, type WallTime, wallTimeInstants } from "./wall-times.ts";
 

@@ -1,7 +1,8 @@
 import type { JobRunJson } from "../../api/wire/run.ts";
 import { pause } from "../../operations/pause.ts";
 import { withRetry } from "../../operations/retry-request.ts";
-import { Interrupted, NotStarted } from "../exit-code.ts";
+import { Interrupted } from "../../operations/session.ts";
+import { NotStarted } from "../exit-code.ts";
 import { type LineFlags, printLines } from "../logs/print-lines.ts";
 import type { Session } from "../session.ts";
 import { endText } from "./run-texts.ts";

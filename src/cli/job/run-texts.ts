@@ -1,9 +1,9 @@
 import type { JobRunJson } from "../../api/wire/run.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { elapsedInWords } from "../../base/elapsed.ts";
-import { formatAge, parseTime, truncated } from "../output/units.ts";
+import { zonedTime } from "../../client/text/local-time.ts";
+import { formatAge, parseTime, truncated } from "../../client/text/units.ts";
 import type { Column } from "../text/list.ts";
-import { zonedTime } from "../text/local-time.ts";
 
 const cellLengthMax = 40;
 

@@ -3,12 +3,12 @@ import { ClusterError } from "../../base/errors.ts";
 import { needsSkepd } from "../../client/connection/response-error.ts";
 import type { LogQuery, Ref } from "../../client/routes/api.ts";
 import type { Options } from "../../client/routes/caller.ts";
+import { SeenLines } from "../../client/text/seen-lines.ts";
 import { pause } from "../../operations/pause.ts";
 import { withRetry } from "../../operations/retry-request.ts";
 import { type LogFilterFlags, parseLogFilter, requireGrepSupport } from "../output/log-filter.ts";
 import { formatUserError, type Session } from "../session.ts";
 import { jsonLines } from "./json-lines.ts";
-import { SeenLines } from "./seen-lines.ts";
 import { sortedByTime } from "./sort-lines.ts";
 
 const retryMs = 1_000;

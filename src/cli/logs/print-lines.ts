@@ -1,12 +1,12 @@
 import { once } from "node:events";
 import type { Command } from "commander";
 import type { LogLineJson } from "../../api/wire/log-line.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
+import { shortId } from "../../client/text/units.ts";
 import { jsonOption } from "../output/json-option.ts";
 import { parseLogFilter, showRange, withLogFilterFlags } from "../output/log-filter.ts";
 import type { LogFlags } from "../output/logs.ts";
-import { shortId } from "../output/units.ts";
 import type { Session } from "../session.ts";
-import { escapeControl } from "../text/escape-control.ts";
 import { LogOutput } from "../text/log-output.ts";
 import { type LogTarget, mergedLines } from "./merged-lines.ts";
 

@@ -1,11 +1,11 @@
 import type { Command } from "commander";
 import { invalidArgument } from "../../base/errors.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
+import { shortId } from "../../client/text/units.ts";
 import { invalid, parseLabels } from "../../project/values/values.ts";
 import { ipamConfigs, type SubnetFlags } from "../input/subnets.ts";
 import { addNetworkCheckCommand } from "../node/network-check.ts";
 import { addInspect } from "../output/inspect.ts";
-import { shortId } from "../output/units.ts";
 import {
   collect,
   filterQuery,

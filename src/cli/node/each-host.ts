@@ -4,7 +4,7 @@ import { forEachLimited } from "../../base/async/for-each-limited.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { SshAddress } from "../../client/connection/endpoint.ts";
 import { retryFor } from "../../operations/retry-request.ts";
-import { Interrupted } from "../exit-code.ts";
+import { Interrupted } from "../../operations/session.ts";
 import type { Session } from "../session.ts";
 import { RemoteHost } from "./remote-host.ts";
 

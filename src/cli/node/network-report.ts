@@ -1,7 +1,7 @@
 import type { CheckedPathJson, NetworkCheckJson } from "../../api/wire/network-check.ts";
 import { byText } from "../../base/lists.ts";
-import { escapeControl } from "../text/escape-control.ts";
-import { formatTable } from "../text/table.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
+import { formatTable } from "../../client/text/table.ts";
 
 type Problem = NetworkCheckJson["Problems"][number];
 

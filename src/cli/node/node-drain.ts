@@ -5,6 +5,7 @@ import { taskReason } from "../../api/wire/reasons.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { requireSkepd } from "../../client/connection/require-skepd.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
 import {
   type ChangeGuardFlags,
   withChangeGuardFlags,
@@ -21,7 +22,6 @@ import { Progress } from "../output/progress.ts";
 import { objectNames, taskLabel } from "../output/tasks.ts";
 import { filterQuery, type OpenSession, type Session } from "../session.ts";
 import { awaitAddressesGone } from "../swarm/swarm-address.ts";
-import { escapeControl } from "../text/escape-control.ts";
 import { readLeavingVolumes } from "../volume/leaving-volumes.ts";
 import { progressLine } from "../volume/wait-for-transfer.ts";
 

@@ -2,8 +2,8 @@ import type { NodeJson } from "../../api/wire/node.ts";
 import { must } from "../../base/assert.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { parseAddress } from "../../client/connection/endpoint.ts";
+import { formatTable } from "../../client/text/table.ts";
 import type { Session } from "../session.ts";
-import { formatTable } from "../text/table.ts";
 import { printAddedBackups } from "../volume/added-backups.ts";
 import {
   forEachHost,

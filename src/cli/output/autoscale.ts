@@ -1,6 +1,6 @@
 import type { ServiceJson } from "../../api/wire/service.ts";
-import { escapeControl } from "../text/escape-control.ts";
-import { formatAge, parseTime } from "./units.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
+import { formatAge, parseTime } from "../../client/text/units.ts";
 
 /** The lines below the table of `service ps`, which say why an autoscaled service has its replicas. */
 export function autoscaleLines({ Spec, Autoscale }: ServiceJson, nowMs: number): string[] {

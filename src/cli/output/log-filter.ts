@@ -2,10 +2,10 @@ import type { IncomingHttpHeaders } from "node:http";
 import type { Command } from "commander";
 import { logPattern, patternLengthMax, searchedHeader } from "../../api/syntax/log-pattern.ts";
 import { ClusterError, invalidArgument } from "../../base/errors.ts";
+import { zonedTime } from "../../client/text/local-time.ts";
 import { invalid } from "../../project/values/values.ts";
 import { type RangeFlags, streamRange, type TimeRange, timeExamples } from "../input/times.ts";
 import { collect } from "../session.ts";
-import { zonedTime } from "../text/local-time.ts";
 
 /** The flags that filter log lines. */
 export interface LogFilterFlags extends RangeFlags {

@@ -1,5 +1,5 @@
+import { escapeControl } from "../../client/text/escape-control.ts";
 import type { Session } from "../session.ts";
-import { escapeControl } from "../text/escape-control.ts";
 
 /** Shows the state of an operation. On a terminal it overwrites the previous state; elsewhere it prints new lines. */
 export class Progress {

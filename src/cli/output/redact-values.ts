@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { isPair, parseDocument, visit } from "yaml";
 import { hiddenValue, isSettingLabel, withoutValues } from "../../api/syntax/diff-values.ts";
-import { escapeControlInLines } from "../text/escape-control.ts";
+import { escapeControlInLines } from "../../client/text/escape-control.ts";
 
 /** The keys of a compose file below which a value may be a password. */
 const freeTextKeys = [

@@ -1,6 +1,6 @@
 import type { RequestRowJson, RouteTopJson } from "../../api/wire/route.ts";
-import { zonedTime } from "../text/local-time.ts";
-import { formatTable } from "../text/table.ts";
+import { zonedTime } from "../../client/text/local-time.ts";
+import { formatTable } from "../../client/text/table.ts";
 
 const columns = {
   REQUESTS: (row) => row.Requests,

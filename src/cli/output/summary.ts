@@ -1,4 +1,4 @@
-import { escapeControl } from "../text/escape-control.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
 
 /** A name with its value, or with nested entries. */
 export type SummaryEntry = readonly [

@@ -4,10 +4,10 @@ import { hasSlots } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { capitalize } from "../../base/capitalize.ts";
 import { elapsedInWords } from "../../base/elapsed.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
+import { parseTime, shortId, truncated } from "../../client/text/units.ts";
 import { formatPort } from "../../project/values/ports.ts";
 import { type ListingFlags, printList, type Session } from "../session.ts";
-import { escapeControl } from "../text/escape-control.ts";
-import { parseTime, shortId, truncated } from "./units.ts";
 
 export interface TaskListOptions extends ListingFlags {
   readonly trunc: boolean;

@@ -1,7 +1,7 @@
 import type { TimelineJson } from "../../api/wire/history.ts";
+import { localTime, zonedTime, zoneName } from "../../client/text/local-time.ts";
+import { formatTable } from "../../client/text/table.ts";
 import { timelineRows } from "../../client/timeline/rows.ts";
-import { localTime, zonedTime, zoneName } from "../text/local-time.ts";
-import { formatTable } from "../text/table.ts";
 
 /** The output of `skep timeline` for a range in seconds since 1970. */
 export function timelineText(timeline: TimelineJson, since: number, until: number): string {

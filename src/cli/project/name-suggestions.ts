@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import { isClusterError } from "../../base/errors.ts";
 import { hasStatus, isNotFound } from "../../client/routes/api-error.ts";
+import { similarNames } from "../../client/text/similar-names.ts";
 import { type ProjectFlags, projectStack } from "../../operations/project/open-project.ts";
 import {
   type ObjectKind,
@@ -9,7 +10,6 @@ import {
 } from "../../operations/stacks/object-names.ts";
 import { serviceNameOf } from "../../project/names.ts";
 import type { OpenSession, Session } from "../session.ts";
-import { similarNames } from "../text/similar-names.ts";
 import { serviceStacks } from "./short-names.ts";
 
 /** A name on the command line, with the kinds of object that it may refer to. */

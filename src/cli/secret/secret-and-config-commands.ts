@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { formatAge, parseTime } from "../../client/text/units.ts";
 import {
   type ChangeGuardFlags,
   withChangeGuardFlags,
@@ -12,7 +13,6 @@ import {
   prettySecretOrConfig,
   type SecretOrConfigJson,
 } from "../output/pretty-secret-or-config.ts";
-import { formatAge, parseTime } from "../output/units.ts";
 import { updateFile } from "../service/update-file.ts";
 import {
   collect,

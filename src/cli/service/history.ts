@@ -1,8 +1,8 @@
 import type { Command } from "commander";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { describeRevision, type RevisionJson, revisionRole } from "../../api/wire/revision.ts";
+import { formatAge, parseTime } from "../../client/text/units.ts";
 import { redactStoredValues } from "../../operations/stacks/stored-values.ts";
-import { formatAge, parseTime } from "../output/units.ts";
 import { type OpenSession, printList, type Session } from "../session.ts";
 import { type Column, checkFormat, formatHelp } from "../text/list.ts";
 

@@ -1,15 +1,15 @@
 import type { ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { ApiError, hasStatus, ignoring } from "../../client/routes/api-error.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
+import { shortId } from "../../client/text/units.ts";
 import { type ProjectFlags, projectStack } from "../../operations/project/open-project.ts";
 import type { LogTarget } from "../logs/merged-lines.ts";
 import { type LineFlags, printLines } from "../logs/print-lines.ts";
 import { stackLogTarget } from "../logs/stack-logs.ts";
 import { copyLogs, type LogFlags } from "../output/logs.ts";
 import { noNames, type ObjectNames, objectNames, taskLabel } from "../output/tasks.ts";
-import { shortId } from "../output/units.ts";
 import type { Session } from "../session.ts";
-import { escapeControl } from "../text/escape-control.ts";
 
 export interface ServiceLogOptions extends ProjectFlags, LineFlags {
   /** False for `--no-resolve`: IDs are shown instead of names. */

@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import type { ServiceJson } from "../../api/wire/service.ts";
+import { shortId } from "../../client/text/units.ts";
 import { withChangeGuardFlags } from "../../operations/guard/choose-action.ts";
 import { formatPort } from "../../project/values/ports.ts";
 import { nextRunLines, nextRunText } from "../job/run-texts.ts";
@@ -8,7 +9,6 @@ import { autoscaleLines } from "../output/autoscale.ts";
 import { addInspect } from "../output/inspect.ts";
 import { prettyService } from "../output/pretty-service.ts";
 import { printTasks, type TaskListOptions } from "../output/tasks.ts";
-import { shortId } from "../output/units.ts";
 import { acceptShortNames } from "../project/short-names.ts";
 import { addServiceForward } from "../relay/forward.ts";
 import { addServiceDebug } from "../relay/service-debug.ts";

@@ -1,9 +1,9 @@
 import type { Command } from "commander";
 import type { FailureJson } from "../../api/wire/problem.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
+import { formatAge, parseTime, shortId } from "../../client/text/units.ts";
 import { jsonOption } from "../output/json-option.ts";
-import { formatAge, parseTime, shortId } from "../output/units.ts";
 import type { OpenSession } from "../session.ts";
-import { escapeControl } from "../text/escape-control.ts";
 
 /** Adds `skep service failures`. */
 export function addServiceFailures(service: Command, open: OpenSession): void {

@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import { detachAdvice } from "../../api/syntax/detach-advice.ts";
 import { must } from "../../base/assert.ts";
 import { invalidArgument } from "../../base/errors.ts";
+import { escapeControlInLines } from "../../client/text/escape-control.ts";
 import { deploy } from "../../operations/deploy/pipeline.ts";
 import { withToolService } from "../../operations/deploy/run-tool.ts";
 import { withChangeGuardFlags } from "../../operations/guard/choose-action.ts";
@@ -17,7 +18,6 @@ import { awaitStart } from "../job/follow-run.ts";
 import { attachToRun, processRequestFields, throwNotStarted } from "../relay/attach-run.ts";
 import { checkExecOptions, type ExecOptions } from "../relay/exec.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
-import { escapeControlInLines } from "../text/escape-control.ts";
 
 interface RunOptions extends ExecOptions, ProjectFlags {
   entrypoint?: string;

@@ -3,6 +3,7 @@ import { hiddenValue } from "../../api/syntax/diff-values.ts";
 import { maskJson } from "../../api/syntax/variables/mask.ts";
 import type { DryRunServiceJson } from "../../api/wire/dry-run.ts";
 import { failedPrecondition, invalidArgument } from "../../base/errors.ts";
+import { escapeControlInLines } from "../../client/text/escape-control.ts";
 import { withDropFlag } from "../../operations/checkout/undo-guard.ts";
 import { buildImages } from "../../operations/deploy/build-images.ts";
 import { deploy as deployProject } from "../../operations/deploy/pipeline.ts";
@@ -53,7 +54,6 @@ import { type DisplayConfig, loadDisplayConfig } from "../project/display-config
 import { choosesProject } from "../project/short-names.ts";
 import { defaultStackHelp, stackAndReleases } from "../project/stack-and-services.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
-import { escapeControlInLines } from "../text/escape-control.ts";
 import { printMessage } from "../text/print-message.ts";
 import { deployStack } from "./deploy-stack.ts";
 import { addStackLists } from "./stack-lists.ts";

@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import { isReleaseInProgress } from "../../api/wire/release.ts";
 import { ClusterError } from "../../base/errors.ts";
+import { escapeControlInLines } from "../../client/text/escape-control.ts";
 import { type ProjectFlags, withProjectFlags } from "../../operations/project/open-project.ts";
 import { followRelease } from "../../operations/releases/follow-release.ts";
 import {
@@ -24,7 +25,6 @@ import { addRollback, parseReleaseNumber } from "../deploy/rollback.ts";
 import { redactDiff, type ValueFlags, withValueFlag } from "../output/redact-values.ts";
 import { defaultStackHelp, stackAndReleases } from "../project/stack-and-services.ts";
 import { type OpenSession, printList, type Session } from "../session.ts";
-import { escapeControlInLines } from "../text/escape-control.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";
 
 /** Adds `skep stack history` and `skep stack rollback`. */

@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import { hasReason, ignoring } from "../../client/routes/api-error.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
 import { pause } from "../../operations/pause.ts";
 import {
   type ProjectFlags,
@@ -24,7 +25,6 @@ import { checkAllExist } from "../input/check-all-exist.ts";
 import { confirm } from "../input/confirm.ts";
 import { suggestNames } from "../project/name-suggestions.ts";
 import { filterQuery, formatUserError, type OpenSession, type Session } from "../session.ts";
-import { escapeControl } from "../text/escape-control.ts";
 
 const pollMs = 300;
 const inUseTimeoutMs = 30_000;

@@ -3,6 +3,7 @@ import { parse } from "yaml";
 import type { NodeJson } from "../../api/wire/node.ts";
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
 import {
   type ChangeGuardFlags,
   withChangeGuardFlags,
@@ -37,7 +38,6 @@ import { startOutcome } from "../deploy/start-outcome.ts";
 import { Progress } from "../output/progress.ts";
 import { namesInStack, stackAndServices } from "../project/stack-and-services.ts";
 import { filterQuery, type OpenSession, type Session } from "../session.ts";
-import { escapeControl } from "../text/escape-control.ts";
 
 type Verb = "stop" | "start";
 

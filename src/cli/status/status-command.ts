@@ -2,12 +2,11 @@ import type { Command } from "commander";
 import type { ProblemJson, ProblemsJson } from "../../api/wire/problem.ts";
 import { elapsedInWords } from "../../base/elapsed.ts";
 import { clausesOf } from "../../base/message-layout.ts";
-import { problemGroups } from "../output/problem-groups.ts";
-
+import { problemGroups } from "../../client/text/problem-groups.ts";
+import { formatTable } from "../../client/text/table.ts";
+import { formatAge } from "../../client/text/units.ts";
 import { printFormatted } from "../output/problem-report.ts";
-import { formatAge } from "../output/units.ts";
 import type { OpenSession } from "../session.ts";
-import { formatTable } from "../text/table.ts";
 
 /** Adds `skep status`. */
 export function addStatusCommand(program: Command, open: OpenSession): void {

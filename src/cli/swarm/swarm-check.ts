@@ -1,9 +1,9 @@
 import type { Command } from "commander";
 import type { NodeCheckJson, SwarmCheckJson } from "../../api/wire/swarm-check.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
+import { byRemedy, lossLines, type RiskLine } from "../../client/text/risk-lines.ts";
 import { printFormatted } from "../output/problem-report.ts";
-import { byRemedy, lossLines, type RiskLine } from "../output/risk-lines.ts";
 import type { OpenSession } from "../session.ts";
-import { escapeControl } from "../text/escape-control.ts";
 
 const kindWidth = 14;
 

@@ -2,13 +2,13 @@ import type { Command } from "commander";
 import type { RepositorySpecJson } from "../../api/wire/swarm-repository.ts";
 import { defined } from "../../base/defined.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
+import { formatAge, parseTime, shortBackupId } from "../../client/text/units.ts";
 import { parseCount, parseDuration } from "../../project/values/values.ts";
 import { readFlagFile } from "../input/flag-file.ts";
 import { jsonOption } from "../output/json-option.ts";
 import { formatSummary } from "../output/summary.ts";
-import { formatAge, parseTime, shortBackupId } from "../output/units.ts";
 import type { OpenSession, Session } from "../session.ts";
-import { escapeControl } from "../text/escape-control.ts";
 import { printAddedBackups } from "../volume/added-backups.ts";
 import { addCheckCommands, damageText, repositoryCheckText } from "../volume/check-repository.ts";
 

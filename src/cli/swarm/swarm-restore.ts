@@ -7,13 +7,13 @@ import type {
 } from "../../api/wire/swarm-repository.ts";
 import { decodeLeniently } from "../../base/decode-text.ts";
 import { invalidArgument } from "../../base/errors.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
+import { formatTable } from "../../client/text/table.ts";
+import { shortBackupId } from "../../client/text/units.ts";
 import { invalid } from "../../project/values/values.ts";
 import { checkFlagFile, readFlagBytes } from "../input/flag-file.ts";
 import { readSecret } from "../input/read-secret.ts";
-import { shortBackupId } from "../output/units.ts";
 import type { OpenSession, Session } from "../session.ts";
-import { escapeControl } from "../text/escape-control.ts";
-import { formatTable } from "../text/table.ts";
 import { printEvenIfIncomplete } from "../volume/incomplete-listing.ts";
 import { refuseRestoreOfLiveSwarm } from "./second-swarm.ts";
 import { addServerFlags, type ServerOptions, serverFields } from "./swarm-repository.ts";

@@ -2,11 +2,11 @@ import type { Command } from "commander";
 import { webhookKinds, webhookKindsText } from "../../api/syntax/webhook-kinds.ts";
 import type { WebhookSpecJson } from "../../api/wire/problem.ts";
 import { invalidArgument } from "../../base/errors.ts";
+import { formatAge, parseTime } from "../../client/text/units.ts";
 import { invalid, parseChoice, parseDuration } from "../../project/values/values.ts";
 import { readSecret } from "../input/read-secret.ts";
 import { jsonOption } from "../output/json-option.ts";
 import { formatSummary } from "../output/summary.ts";
-import { formatAge, parseTime } from "../output/units.ts";
 import type { OpenSession, Session } from "../session.ts";
 
 interface SetOptions {

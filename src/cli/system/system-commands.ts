@@ -2,10 +2,10 @@ import type { Command } from "commander";
 import type { EventJson } from "../../api/wire/event.ts";
 import { buildCommit, skepVersion } from "../../base/version.ts";
 import { linesOf } from "../../client/connection/lines-of.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
 import { streamRange, timeExamples } from "../input/times.ts";
 import { type ObjectPrinter, objectPrinter } from "../output/problem-report.ts";
 import { collect, filterQuery, type OpenSession, type Session } from "../session.ts";
-import { escapeControl } from "../text/escape-control.ts";
 import { formatTemplate, isTemplate } from "../text/list.ts";
 
 interface EventOptions {

@@ -2,9 +2,9 @@ import type { Command } from "commander";
 import type { DiskUseJson, NodeDiskJson } from "../../api/wire/disks.ts";
 import { failedPrecondition } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
+import { formatTable } from "../../client/text/table.ts";
 import { type OpenSession, printList, type Session } from "../session.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";
-import { formatTable } from "../text/table.ts";
 
 interface UsageOptions {
   readonly local?: boolean;

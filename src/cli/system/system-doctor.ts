@@ -1,8 +1,8 @@
 import type { Command } from "commander";
 import type { HostReportJson } from "../../api/wire/host-report.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
 import { printReport } from "../output/problem-report.ts";
 import type { OpenSession } from "../session.ts";
-import { escapeControl } from "../text/escape-control.ts";
 
 /** Adds `skep system doctor` */
 export function addDoctorCommand(system: Command, open: OpenSession): void {

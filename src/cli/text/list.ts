@@ -1,7 +1,7 @@
 import { type ClusterError, errorMessage, invalidArgument } from "../../base/errors.ts";
 import { Template } from "../../base/template/template.ts";
-import { escapeControl, escapeOutput } from "./escape-control.ts";
-import { formatTable } from "./table.ts";
+import { escapeControl, escapeOutput } from "../../client/text/escape-control.ts";
+import { formatTable } from "../../client/text/table.ts";
 
 /**
  * The title of a column and its field name in `--format`. Hidden columns and flags appear only in `--format`. Flags are

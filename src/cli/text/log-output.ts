@@ -1,6 +1,6 @@
 import { StringDecoder } from "node:string_decoder";
 import { splitAtColours } from "../../base/colour-codes.ts";
-import { escapeOutput } from "./escape-control.ts";
+import { escapeOutput } from "../../client/text/escape-control.ts";
 import { harmlessStyles } from "./harmless-styles.ts";
 
 const esc = "\x1b";

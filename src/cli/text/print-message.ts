@@ -1,5 +1,5 @@
 import { layOutMessage } from "../../base/message-layout.ts";
-import { escapeControlInLines } from "./escape-control.ts";
+import { escapeControlInLines } from "../../client/text/escape-control.ts";
 
 /** Writes a wrapped error or warning to stderr. Redact secrets first, because wrapping may split them. */
 export function printMessage(message: string): void {

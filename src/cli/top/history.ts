@@ -7,9 +7,9 @@ import type {
 } from "../../api/wire/metrics.ts";
 import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
+import { localTime, zonedTime } from "../../client/text/local-time.ts";
 import { invalid } from "../../project/values/values.ts";
 import { timeSeconds } from "../input/times.ts";
-import { localTime, zonedTime } from "../text/local-time.ts";
 import type { Selection } from "./selection.ts";
 import type { TopColumn } from "./table.ts";
 

@@ -4,7 +4,7 @@ import type {
   NodeMetricsJson,
 } from "../../api/wire/metrics.ts";
 import { formatMemory } from "../../base/size.ts";
-import { escapeControl } from "../text/escape-control.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
 import type { TopState } from "./keys.ts";
 import { views } from "./selection.ts";
 import { columnsOf, omittedNote, type Row, rowsOf, showsTraffic, type TopColumn } from "./table.ts";

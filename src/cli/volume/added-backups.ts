@@ -1,8 +1,8 @@
 import { backupLabels } from "../../api/syntax/volume-labels.ts";
 import type { RepositoryJson } from "../../api/wire/swarm-repository.ts";
 import { formatBytes } from "../../base/size.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
 import type { Session } from "../session.ts";
-import { escapeControl } from "../text/escape-control.ts";
 
 /** Prints which volumes the default schedule is about to add to the repository, and which it cannot. */
 export async function printAddedBackups(session: Session): Promise<void> {

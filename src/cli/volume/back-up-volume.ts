@@ -1,10 +1,10 @@
+import { escapeControl } from "../../client/text/escape-control.ts";
+import { shortBackupId } from "../../client/text/units.ts";
+import { backupProgressText } from "../../client/text/volume-texts.ts";
 import { adaptivePollDelay } from "../../operations/pause.ts";
 import { withRetry } from "../../operations/retry-request.ts";
 import { Progress } from "../output/progress.ts";
-import { shortBackupId } from "../output/units.ts";
 import type { Session, WaitFlags } from "../session.ts";
-import { escapeControl } from "../text/escape-control.ts";
-import { backupProgressText } from "./volume-texts.ts";
 
 const pollMs = 300;
 

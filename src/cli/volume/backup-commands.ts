@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { giveUpHostHelp } from "../../client/text/volume-texts.ts";
 import type { OpenSession, WaitFlags } from "../session.ts";
 import { formatHelp } from "../text/list.ts";
 import { backUpVolume } from "./back-up-volume.ts";
@@ -8,7 +9,6 @@ import { type ListBackupsOptions, listBackups } from "./list-backups.ts";
 import type { RestoreOptions } from "./restore-steps.ts";
 import { restoreVolumes } from "./restore-volumes.ts";
 import { type VerifyOptions, verifyVolume } from "./verify-volume.ts";
-import { giveUpHostHelp } from "./volume-texts.ts";
 
 const atHelp = "a backup's ID, or the last one up to a time, a date or an age";
 

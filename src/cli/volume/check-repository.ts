@@ -4,11 +4,11 @@ import type {
   RepositoryCheckRequestJson,
   RepositoryDamageJson,
 } from "../../api/wire/swarm-repository.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
+import { formatAge, parseTime, shortBackupId } from "../../client/text/units.ts";
 import { adaptivePollDelay } from "../../operations/pause.ts";
 import { withRetry } from "../../operations/retry-request.ts";
-import { formatAge, parseTime, shortBackupId } from "../output/units.ts";
 import type { OpenSession, Session } from "../session.ts";
-import { escapeControl } from "../text/escape-control.ts";
 import { timeText } from "./back-up-volume.ts";
 
 const repairCommand = "skep swarm repository repair";

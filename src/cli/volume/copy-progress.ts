@@ -1,5 +1,5 @@
 import { formatBytes } from "../../base/size.ts";
-import { escapeControl } from "../text/escape-control.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
 
 /** Shows the progress of a copy on stderr, because stdout may carry an archive. */
 export class CopyProgress {

@@ -1,13 +1,13 @@
 import { formatBytes } from "../../base/size.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
-import { formatAge, parseTime, shortBackupId } from "../output/units.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
+import { formatAge, parseTime, shortBackupId } from "../../client/text/units.ts";
+import { backupProgressText, restoreLimitNotes } from "../../client/text/volume-texts.ts";
 import { type ListingFlags, printList, type Session } from "../session.ts";
-import { escapeControl } from "../text/escape-control.ts";
 import { checkFormat } from "../text/list.ts";
 import { timeText } from "./back-up-volume.ts";
 import { printEvenIfIncomplete } from "./incomplete-listing.ts";
 import { verifyNotes } from "./verify-volume.ts";
-import { backupProgressText, restoreLimitNotes } from "./volume-texts.ts";
 
 export interface ListBackupsOptions extends ListingFlags {
   readonly all?: boolean;

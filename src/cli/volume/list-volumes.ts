@@ -1,9 +1,9 @@
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import { formatBytes } from "../../base/size.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
+import { backupText, staleCopyText, volumeNotes } from "../../client/text/volume-texts.ts";
 import { filterQuery, type ListingFlags, labelsText, printList, type Session } from "../session.ts";
-import { escapeControl } from "../text/escape-control.ts";
 import { checkFormat } from "../text/list.ts";
-import { backupText, staleCopyText, volumeNotes } from "./volume-texts.ts";
 
 const columns = [
   ["VOLUME NAME", "Name"],

@@ -2,12 +2,12 @@ import { isTracked, type RemovedCopyJson } from "../../api/wire/cluster-volume.t
 import { failedPrecondition } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
 import { hasReason, isNotFound } from "../../client/routes/api-error.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
+import { shortId } from "../../client/text/units.ts";
 import { retryFor } from "../../operations/retry-request.ts";
 import { invalid } from "../../project/values/values.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
-import { shortId } from "../output/units.ts";
 import { forEachName, type Session } from "../session.ts";
-import { escapeControl } from "../text/escape-control.ts";
 
 /** How long a node-local volume command waits for the leader. */
 const lookupMsMax = 3_000;

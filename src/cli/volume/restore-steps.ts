@@ -1,9 +1,9 @@
 import type { RestoreStartedJson } from "../../api/wire/volume-backup.ts";
+import { shortBackupId } from "../../client/text/units.ts";
+import { confirmedQuery } from "../../client/text/volume-texts.ts";
 import { confirm, mayAsk } from "../input/confirm.ts";
-import { shortBackupId } from "../output/units.ts";
 import type { Session, WaitFlags } from "../session.ts";
 import { planLines, timeAndAge } from "./restore-plan.ts";
-import { confirmedQuery } from "./volume-texts.ts";
 
 export interface RestoreOptions extends WaitFlags {
   readonly all?: boolean;

@@ -1,11 +1,11 @@
 import { type Command, Option } from "commander";
+import { escapeControl } from "../../client/text/escape-control.ts";
+import { giveUpHostHelp } from "../../client/text/volume-texts.ts";
 import { getVolumes } from "../../operations/stacks/volume-calls.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
 import type { OpenSession, Session, WaitFlags } from "../session.ts";
-import { escapeControl } from "../text/escape-control.ts";
 import { parseCopy } from "./remove-volumes.ts";
 import { withUndoHint } from "./undo-hint.ts";
-import { giveUpHostHelp } from "./volume-texts.ts";
 import { progressLine, waitForTransfer, waitForUsers } from "./wait-for-transfer.ts";
 
 interface TransferOptions extends WaitFlags {

@@ -1,7 +1,7 @@
 import type { BackupStatusJson } from "../../api/wire/volume-backup.ts";
+import { shortBackupId } from "../../client/text/units.ts";
 import { adaptivePollDelay } from "../../operations/pause.ts";
 import { withRetry } from "../../operations/retry-request.ts";
-import { shortBackupId } from "../output/units.ts";
 import type { Session, WaitFlags } from "../session.ts";
 import { timeText } from "./back-up-volume.ts";
 import { parseBackupChoice } from "./backup-choice.ts";

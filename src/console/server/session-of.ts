@@ -10,6 +10,7 @@ export function sessionOf(
     client,
     print,
     warn: print,
+    emit: ({ text }) => print(text),
     terminal: false,
     columns: 80,
     interrupted: signal,

@@ -3,9 +3,9 @@ import type { Readable } from "node:stream";
 import type { BuildLineJson } from "../../api/wire/build.ts";
 import { folderContext, imageContextPrefix } from "../../api/wire/build-session.ts";
 import { ClusterError, invalidArgument } from "../../base/errors.ts";
-import type { Session } from "../../cli/session.ts";
 import { linesOf } from "../../client/connection/lines-of.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
+import type { OperationSession } from "../session.ts";
 import { type LocalContext, openContext } from "./context-files.ts";
 
 export interface BuildCall extends Pick<LocalContext, "view" | "onList"> {
@@ -28,7 +28,7 @@ const sessionUnsupportedStatuses = [404, 426];
 
 /** Builds an image on the daemon, streams the log to `onOutput`, and resolves with the image's metadata. */
 export async function sendBuild(
-  session: Pick<Session, "client" | "interrupted">,
+  session: Pick<OperationSession, "client" | "interrupted">,
   call: BuildCall,
   onOutput: (text: string) => void,
 ): Promise<BuildLineJson["aux"]> {
@@ -61,7 +61,7 @@ export async function sendBuild(
 
 /** Lets the daemon request files on demand. Resolves with undefined if build sessions are not supported. */
 async function sendViaSession(
-  { client, interrupted }: Pick<Session, "client" | "interrupted">,
+  { client, interrupted }: Pick<OperationSession, "client" | "interrupted">,
   call: BuildCall,
   mainContext: LocalContext,
   ended: AbortSignal,
@@ -93,7 +93,7 @@ async function sendViaSession(
 }
 
 async function sendAsArchive(
-  { client, interrupted }: Pick<Session, "client" | "interrupted">,
+  { client, interrupted }: Pick<OperationSession, "client" | "interrupted">,
   { query, headers, dockerfile, contexts, ssh }: BuildCall,
   context: LocalContext,
 ): Promise<Readable> {

@@ -4,7 +4,6 @@ import { join, relative } from "node:path";
 import { entryLine } from "../../api/syntax/project-files/archive.ts";
 import { buildFilesName } from "../../api/syntax/project-files/path-names.ts";
 import type { EntryJson } from "../../api/wire/build-session.ts";
-import type { Session } from "../../cli/session.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { isSender, normalizedGitMode } from "../../project/checkout/checkout.ts";
 import {
@@ -16,6 +15,7 @@ import { isBelow, projectRelativePath } from "../../project/schema/project-paths
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import { abbreviateNames } from "../../project/undo-checks/finding.ts";
 import { buildEntryFindings } from "../../project/undo-checks/private-files.ts";
+import type { OperationSession } from "../session.ts";
 import type { CheckoutDeploy } from "./open-checkout.ts";
 import {
   deletedFilesText,
@@ -58,7 +58,7 @@ export class BuildFiles {
 
   /** Loads the archive from the cluster, if the deployed release has one. */
   static async open(
-    session: Session,
+    session: OperationSession,
     stack: string,
     checkoutDeploy: CheckoutDeploy,
   ): Promise<BuildFiles> {

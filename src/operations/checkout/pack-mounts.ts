@@ -7,7 +7,6 @@ import type {
   PresentArchiveJson,
 } from "../../api/wire/project-files.ts";
 import { invalidArgument } from "../../base/errors.ts";
-import type { Session } from "../../cli/session.ts";
 import { senderOfVersion } from "../../project/checkout/checkout.ts";
 import { mergeEntries } from "../../project/checkout/merge-entries.ts";
 import { withRemovedPaths } from "../../project/checkout/removed-paths.ts";
@@ -19,6 +18,7 @@ import type { Placement } from "../../project/folders/plan-folders.ts";
 import { isBelow, isWithin } from "../../project/schema/project-paths.ts";
 import type { Finding } from "../../project/undo-checks/finding.ts";
 import { privateEntryFindings } from "../../project/undo-checks/private-files.ts";
+import type { OperationSession } from "../session.ts";
 import type { CheckoutDeploy } from "./open-checkout.ts";
 import { deletedFilesText, fetchStoredFiles, retainedFilesMessage } from "./stored-files.ts";
 
@@ -32,7 +32,7 @@ export interface PackedMount extends Placement {
 }
 
 export interface PackDeps {
-  readonly session: Session;
+  readonly session: OperationSession;
   readonly stack: string;
   readonly disk: Disk;
   /** Undefined when deploying from the web console's editor, which has no checkout. */

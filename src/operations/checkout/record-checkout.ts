@@ -4,12 +4,12 @@ import type {
   PrivateContentJson,
   ProjectPlaceJson,
 } from "../../api/wire/release.ts";
-import type { Session } from "../../cli/session.ts";
 import { senderOfVersion } from "../../project/checkout/checkout.ts";
 import { type RunningStack, secondStackFindings } from "../../project/plan/check-project.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import { lineageOf } from "../project/git-commit.ts";
 import type { Project } from "../project/open-project.ts";
+import { type OperationSession, warning } from "../session.ts";
 import { listExpiries } from "../stacks/expiries.ts";
 import type { CheckoutDeploy } from "./open-checkout.ts";
 import type { UnreadFile } from "./source-findings.ts";
@@ -50,7 +50,7 @@ export async function recordCheckout(
  * defaults to the folder name, and otherwise at most a warning.
  */
 export async function checkDuplicateStack(
-  session: Session,
+  session: OperationSession,
   { isNamedByFolder }: Project,
   { stack, services, model }: RunningStack & { readonly model: StackModel },
   { checkout, releases, place, isPreview, findings }: CheckoutDeploy,
@@ -61,8 +61,10 @@ export async function checkDuplicateStack(
   if (!isNamedByFolder) {
     const other = all.find(({ Place }) => Place?.Folder === place.Folder)?.Stack;
     if (other)
-      session.warn(
-        `stack ${stack} is new, and has none of the data of stack ${other}, which was deployed from this folder too; to go on with that one, name the project ${other}`,
+      session.emit(
+        warning(
+          `stack ${stack} is new, and has none of the data of stack ${other}, which was deployed from this folder too; to go on with that one, name the project ${other}`,
+        ),
       );
     return;
   }

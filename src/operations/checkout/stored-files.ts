@@ -2,19 +2,19 @@ import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { type Entry, readArchive } from "../../api/syntax/project-files/archive.ts";
 import type { FilesReadJson } from "../../api/wire/project-files.ts";
-import type { Session } from "../../cli/session.ts";
 import type { Checkout } from "../../project/checkout/checkout.ts";
 import { isToolLeftover } from "../../project/checkout/generated-files.ts";
 import { projectRelativePath } from "../../project/schema/project-paths.ts";
 import { abbreviateNames } from "../../project/undo-checks/finding.ts";
 import { withRetry } from "../retry-request.ts";
+import type { OperationSession } from "../session.ts";
 
 /** An archive entry with its content, which is held in memory and never written to the local disk. */
 export type StoredFile = Entry & { readonly data: Buffer };
 
 /** Fetches files of one of the stack's archives, by their paths in it. */
 export function fetchStoredFiles(
-  session: Session,
+  session: OperationSession,
   stack: string,
   request: FilesReadJson,
 ): Promise<Map<string, StoredFile>> {

@@ -5,7 +5,6 @@ import { imageContextPrefix } from "../../api/wire/build-session.ts";
 import { forEachLimited } from "../../base/async/for-each-limited.ts";
 import { errorMessage, invalidArgument } from "../../base/errors.ts";
 import { readFlagBytes } from "../../cli/input/flag-file.ts";
-import type { Session } from "../../cli/session.ts";
 import { baseNames, buildsImage, inRounds } from "../../project/plan/build-order.ts";
 import {
   baseServiceOf,
@@ -20,6 +19,7 @@ import { findDockerfile } from "../build/context-files.ts";
 import { type BuildCall, sendBuild } from "../build/send-build.ts";
 import { buildAsClone } from "../checkout/build-as-clone.ts";
 import type { BuildFiles } from "../checkout/build-files.ts";
+import { notice, type OperationSession } from "../session.ts";
 import { OutputLines } from "./output-lines.ts";
 
 export interface BuildFlags {
@@ -42,7 +42,7 @@ export interface BuildOptions {
 
 /** Builds a stack's images on the daemon, base images first. If one build fails, the others are cancelled. */
 export async function buildImages(
-  session: Session,
+  session: OperationSession,
   stack: string,
   sourceModel: StackModel,
   flags: BuildFlags,
@@ -63,7 +63,7 @@ export async function buildImages(
     if (!needed.has(planned)) return reusable?.get(planned.images[0] ?? "");
     // An empty ID means that a dry run skipped the base image's build. The daemon would look for it in a registry.
     if (bases.get(planned)?.some((base) => results.get(base)?.id === "")) {
-      session.print(`The image ${planned.images[0]} would be built.`);
+      session.emit(notice(`The image ${planned.images[0]} would be built.`));
       return { id: "", key: "", architecture: "" };
     }
     try {
@@ -163,7 +163,7 @@ export async function readDockerfile({
 }
 
 async function buildOne(
-  session: Session,
+  session: OperationSession,
   stack: string,
   planned: PlannedBuild &
     Pick<BuildCall, "contexts"> & { files: BuildFiles | undefined; isBase: boolean },
@@ -194,7 +194,7 @@ async function buildOne(
       ? undefined
       : (line) => {
           const text = `${[...new Set(planned.images)].join(", ")} | ${line}`;
-          session.print(session.masks?.data(text) ?? text);
+          session.emit(notice(session.masks?.data(text) ?? text));
         },
   );
   const send = async (request: BuildCall) => {
@@ -209,7 +209,7 @@ async function buildOne(
   const { files, isBase } = planned;
   // `buildAsClone` computes the cache key as for a clean git clone, so that all checkouts of a commit share one image.
   const metadata = await (files ? buildAsClone(call, { files, isBase, send }) : send(call));
-  if (metadata.ID === "") session.print(`The image ${planned.images[0]} would be built.`);
+  if (metadata.ID === "") session.emit(notice(`The image ${planned.images[0]} would be built.`));
   return {
     id: metadata.ID,
     key: metadata.BuildKey ?? "",

@@ -1,7 +1,7 @@
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { systemClock } from "../../base/clock.ts";
-import type { Session } from "../../cli/session.ts";
 import { ResponseCache } from "../../client/connection/response-cache.ts";
+import type { OperationSession } from "../session.ts";
 import { listServicesWithStatus, listStackServices } from "../stacks/stack-state.ts";
 import { isJob } from "../wait/evaluate-service.ts";
 import { observeService } from "../wait/observe.ts";
@@ -10,7 +10,7 @@ import { observeService } from "../wait/observe.ts";
  * Prefetches in parallel everything that a deploy will read from a remote daemon, to save round trips. Errors are left
  * for the actual reads to report. Call again after long builds to refresh the cache.
  */
-export function prefetchStack(session: Session, stack: string): void {
+export function prefetchStack(session: OperationSession, stack: string): void {
   const { client } = session;
   if (client.host.startsWith("unix://")) return;
   client.responseCache ??= new ResponseCache(systemClock);
@@ -28,7 +28,7 @@ export function prefetchStack(session: Session, stack: string): void {
  * nothing.
  */
 export async function stopPrefetching(
-  session: Session,
+  session: OperationSession,
   stack: string,
 ): Promise<ServiceJson[] | undefined> {
   if (session.client.responseCache === undefined) return undefined;

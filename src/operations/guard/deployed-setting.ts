@@ -1,6 +1,5 @@
 import { parseDocument } from "yaml";
 import type { ReleaseJson } from "../../api/wire/release.ts";
-import type { Session } from "../../cli/session.ts";
 import { hasReason, hasStatus } from "../../client/routes/api-error.ts";
 import {
   type OnUndo,
@@ -8,12 +7,13 @@ import {
   onUndoKey,
   onUndoLabel,
 } from "../../project/schema/decode-objects.ts";
+import type { OperationSession } from "../session.ts";
 import { getRelease, listReleases } from "../stacks/release-calls.ts";
 import { listStackServices } from "../stacks/stack-state.ts";
 
 /** The `x-skep-on-undo` setting with which a stack was last deployed. Pass `releases` to save a request. */
 export async function fetchOnUndoSetting(
-  session: Session,
+  session: OperationSession,
   stack: string,
   releases?: readonly ReleaseJson[],
 ): Promise<OnUndo | undefined> {

@@ -3,7 +3,7 @@ import type { GuardFindingJson } from "../../api/wire/guard.ts";
 import type { RouteJson } from "../../api/wire/route.ts";
 import type { LossJson } from "../../api/wire/swarm-check.ts";
 import { fewNames } from "../../base/lists.ts";
-import type { Session } from "../../cli/session.ts";
+import type { OperationSession } from "../session.ts";
 import type { ChangeGuardFlags } from "./choose-action.ts";
 import { reviewFindings } from "./review-findings.ts";
 
@@ -14,7 +14,7 @@ type DrainFlags = ChangeGuardFlags & { readonly stopBlocked?: boolean };
  * cannot forecast its effect.
  */
 export async function guardDrain(
-  session: Session,
+  session: OperationSession,
   nodeId: string,
   flags: DrainFlags,
 ): Promise<void> {

@@ -2,7 +2,6 @@ import { certificateLabel } from "../../api/syntax/routes/certificate-label.ts";
 import { type ChangedTexts, lostValues } from "../../api/syntax/variables/lost-values.ts";
 import type { GuardFindingJson } from "../../api/wire/guard.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
-import type { Session } from "../../cli/session.ts";
 import type { RequestExtras } from "../../client/routes/caller.ts";
 import {
   changesService,
@@ -13,6 +12,7 @@ import {
 import type { OnUndo } from "../../project/schema/decode-objects.ts";
 import { abbreviateNames, valuesName } from "../../project/undo-checks/finding.ts";
 import { isDeployed, storedEntries } from "../../project/variables/stored-files.ts";
+import type { OperationSession } from "../session.ts";
 import { readValuesIfAllowed } from "../stacks/stored-values.ts";
 import type { ChangeGuardFlags } from "./choose-action.ts";
 import { clientFindings } from "./client-findings.ts";
@@ -24,7 +24,7 @@ import { nameOf, reviewFindings } from "./review-findings.ts";
  * services. Resolves with the plan to apply and the request options for its writes.
  */
 export async function guardStackDeploy(
-  session: Session,
+  session: OperationSession,
   { stack, plan }: { readonly stack: string; readonly plan: StackPlan },
   flags: ChangeGuardFlags & { readonly prune?: boolean },
   setting: OnUndo | undefined,
@@ -63,7 +63,7 @@ export async function guardStackDeploy(
 
 // `stack deploy` does not read the store, so it would undo what `skep env` has done.
 async function undoneValueFindings(
-  session: Session,
+  session: OperationSession,
   stack: string,
   changed: readonly ServiceStep[],
 ): Promise<GuardFindingJson[]> {

@@ -2,9 +2,9 @@ import { everyFinding, noticeKinds } from "../../api/syntax/findings.ts";
 import type { DryRunResponseJson } from "../../api/wire/dry-run.ts";
 import { acceptHeader, type GuardFindingJson, guardHeader } from "../../api/wire/guard.ts";
 import type { DryRunJson } from "../../api/wire/requests.ts";
-import type { Session } from "../../cli/session.ts";
 import { ApiError, ignoring } from "../../client/routes/api-error.ts";
 import type { RequestExtras } from "../../client/routes/caller.ts";
+import { type OperationSession, warning } from "../session.ts";
 import { type ChangeGuardFlags, chooseAction } from "./choose-action.ts";
 import { nameOf, type ReviewOptions, reviewFindings } from "./review-findings.ts";
 
@@ -16,7 +16,7 @@ const attemptsMax = 5;
  * finds others, has the user review them, and sends the write again.
  */
 export async function guardedWrite<T>(
-  session: Session,
+  session: OperationSession,
   flags: ChangeGuardFlags,
   write: (extras: RequestExtras) => Promise<T>,
   options?: ReviewOptions,
@@ -25,7 +25,10 @@ export async function guardedWrite<T>(
   const accepted = [...reviewed];
   for (let attempt = 1; ; attempt += 1) {
     try {
-      return await write({ ...onlyAccepting(flags, accepted), onWarning: session.warn });
+      return await write({
+        ...onlyAccepting(flags, accepted),
+        onWarning: (text) => session.emit(warning(text)),
+      });
     } catch (error) {
       if (!(error instanceof ApiError) || error.findings.length === 0 || attempt === attemptsMax)
         throw error;
@@ -58,10 +61,10 @@ export function afterReview(
 }
 
 /** Request options for writes that nobody has reviewed. Their accepted findings come back as warnings. */
-export function withoutReview(session: Session, flags: ChangeGuardFlags): RequestExtras {
+export function withoutReview(session: OperationSession, flags: ChangeGuardFlags): RequestExtras {
   const acceptsAll = chooseAction({ flags, canAsk: false, effect: "harm" }) === "warn";
   const names = acceptsAll ? [everyFinding] : (flags.accept ?? []);
-  return { ...accepting(names), onWarning: session.warn };
+  return { ...accepting(names), onWarning: (text) => session.emit(warning(text)) };
 }
 
 /**
@@ -69,7 +72,7 @@ export function withoutReview(session: Session, flags: ChangeGuardFlags): Reques
  * objects to that, and then all services are reviewed first, so that a refusal changes none of them.
  */
 export async function guardShutdown(
-  session: Session,
+  session: OperationSession,
   flags: ChangeGuardFlags,
   describe: () => Promise<Partial<DryRunJson>>,
 ): Promise<RequestExtras> {
@@ -82,7 +85,7 @@ export async function guardShutdown(
 
 /** Dry-runs a series of writes. Undefined on dockerd, and on errors that the real writes will report more clearly. */
 export function preflight(
-  session: Session,
+  session: OperationSession,
   change: Partial<DryRunJson>,
 ): Promise<DryRunResponseJson | undefined> {
   return session.client.services

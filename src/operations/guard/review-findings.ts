@@ -1,10 +1,10 @@
 import { accepts, type GuardFindingKind, isHarmful } from "../../api/syntax/findings.ts";
 import type { GuardFindingJson } from "../../api/wire/guard.ts";
 import { confirm, mayAsk } from "../../cli/input/confirm.ts";
-import type { Session } from "../../cli/session.ts";
 import { acceptKey } from "../../project/schema/answers.ts";
 import type { OnUndo } from "../../project/schema/decode-objects.ts";
 import { flagsText } from "../../project/undo-checks/finding.ts";
+import { type OperationSession, warning } from "../session.ts";
 import { type ChangeGuardFlags, chooseAction, type GuardAction } from "./choose-action.ts";
 import { fetchOnUndoSetting } from "./deployed-setting.ts";
 
@@ -28,7 +28,7 @@ export interface ReviewOptions {
 
 /** Shows the change guard's findings before a change. Throws unless all of them are accepted. A dry run only warns. */
 export async function reviewFindings(
-  session: Session,
+  session: OperationSession,
   all: readonly GuardFindingJson[],
   flags: ChangeGuardFlags,
   options: ReviewOptions = {},
@@ -49,7 +49,7 @@ export async function reviewFindings(
     if (!flags.dryRun) throw new Error([...messages, `${outcome}; ${advice}`].join("\n"));
     messages.push(`the ${noun} would be refused for that; ${advice}`);
   }
-  for (const message of messages) session.warn(message);
+  for (const message of messages) session.emit(warning(message));
   if (!flags.dryRun && [...actions.values()].includes("ask")) await confirm(question, flags);
 }
 
@@ -63,7 +63,7 @@ export function nameOf({ Name, Kind }: GuardFindingJson): string {
 }
 
 async function chooseActions(
-  session: Session,
+  session: OperationSession,
   findings: readonly GuardFindingJson[],
   flags: ChangeGuardFlags,
   { setting: ofFiles, requested = [] }: ReviewOptions,

@@ -1,11 +1,11 @@
 import type { DryRunResponseJson } from "../../api/wire/dry-run.ts";
-import type { Session } from "../../cli/session.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { changesService, type StackPlan, specToSend } from "../../project/plan/plan-stack.ts";
+import type { OperationSession } from "../session.ts";
 
 /** Asks the leader where a plan's tasks would run, and which of its secrets have changed content. */
 export async function dryRun(
-  session: Session,
+  session: OperationSession,
   plan: StackPlan,
   prune: boolean,
 ): Promise<DryRunResponseJson> {

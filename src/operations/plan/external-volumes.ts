@@ -1,13 +1,16 @@
-import type { Session } from "../../cli/session.ts";
-import { similarNames } from "../../cli/text/similar-names.ts";
 import { hasReason } from "../../client/routes/api-error.ts";
+import { similarNames } from "../../client/text/similar-names.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
+import { type OperationSession, warning } from "../session.ts";
 
 /**
  * Warns of external volumes that no node has, and suggests names among those that the user may see. The leader refuses
  * a new mount of such a volume.
  */
-export async function warnOfMissingVolumes(session: Session, model: StackModel): Promise<void> {
+export async function warnOfMissingVolumes(
+  session: OperationSession,
+  model: StackModel,
+): Promise<void> {
   // Skip templated names, which are expanded per task.
   const names = Object.values(model.volumes).flatMap(({ external, name = "" }) =>
     external === true && !name.includes("{{") ? name : [],
@@ -28,6 +31,6 @@ export async function warnOfMissingVolumes(session: Session, model: StackModel):
   for (const name of missing) {
     const similar = similarNames(name, existing);
     const hint = similar.length > 0 ? `; did you mean ${similar.join(" or ")}?` : "";
-    session.warn(`volume ${name} is external, but no node has it${hint}`);
+    session.emit(warning(`volume ${name} is external, but no node has it${hint}`));
   }
 }

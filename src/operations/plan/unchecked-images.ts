@@ -1,13 +1,13 @@
 import { imageLabel } from "../../api/syntax/stack-label.ts";
-import type { Session } from "../../cli/session.ts";
 import type { StackPlan } from "../../project/plan/plan-stack.ts";
+import { type OperationSession, warning } from "../session.ts";
 
 /**
  * Call before reporting "no changes". If a registry could not be asked for newer images, warns and returns true. Throws
  * instead if such an image was resolved to a digest before; images that never resolved only warn.
  */
 export function reportUncheckedImages(
-  session: Session,
+  session: OperationSession,
   { uncheckedImages: images = [], services }: StackPlan,
 ): boolean {
   if (images.length === 0) return false;
@@ -18,6 +18,6 @@ export function reportUncheckedImages(
       spec.TaskTemplate.ContainerSpec?.Image?.includes("@"),
   );
   if (wasResolved) throw new Error(text);
-  session.warn(text);
+  session.emit(warning(text));
   return true;
 }

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Command } from "commander";
 import { type InputsJson, noImports, type ValuesJson } from "../../api/wire/variables.ts";
-import { collect, type Session } from "../../cli/session.ts";
+import { collect } from "../../cli/session.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
 import { type UpNotes, upNotes } from "../../project/plan/present-services.ts";
@@ -20,6 +20,7 @@ import {
 } from "../../project/variables/recorded/build-records.ts";
 import { inputGroups, releasedServices } from "../../project/variables/recorded/input-groups.ts";
 import { secretValues } from "../../project/variables/stored-files.ts";
+import type { OperationSession } from "../session.ts";
 import { listStackServices } from "../stacks/stack-state.ts";
 import { missingFileFallback } from "./missing-files.ts";
 import type { Project } from "./open-project.ts";
@@ -70,7 +71,7 @@ export function withUpFlags(command: Command): Command {
  * errors together.
  */
 export async function loadProject(
-  session: Session,
+  session: OperationSession,
   project: Project,
   flags: UpFlags,
   named: readonly string[] = [],
@@ -159,7 +160,9 @@ function profilesOf(setting: Project["setting"], flags: UpFlags): string[] {
 }
 
 /** The capabilities of the nodes that affect how a project is interpreted. */
-export async function readNodeCapabilities({ client }: Session): Promise<UpContext["nodes"]> {
+export async function readNodeCapabilities({
+  client,
+}: OperationSession): Promise<UpContext["nodes"]> {
   const nodes = await client.nodes.list().catch((error: unknown) => {
     if (error instanceof ApiError) return [];
     throw error;

@@ -2,12 +2,12 @@ import { existsSync } from "node:fs";
 import { basename, relative, resolve } from "node:path";
 import { readLifetimeMs } from "../../api/syntax/lifetime.ts";
 import type { StackValuesJson } from "../../api/wire/variables.ts";
-import type { Session } from "../../cli/session.ts";
 import { isBuildOutput, isToolLeftover } from "../../project/checkout/generated-files.ts";
 import { findGitRoot, loadGitIgnored } from "../../project/checkout/git-ignored.ts";
 import { parentsOf } from "../../project/checkout/merge-entries.ts";
 import { isBelow, isWithin, projectRelativePath } from "../../project/schema/project-paths.ts";
 import { invalid } from "../../project/values/values.ts";
+import { type OperationSession, warning } from "../session.ts";
 import type { Project } from "./open-project.ts";
 
 /** The maximum number of warnings about withheld files. */
@@ -42,7 +42,7 @@ function previewKindOf(
 }
 
 export function openPreview(
-  session: Session,
+  session: OperationSession,
   { stack, folder }: Project,
   flags: PreviewFlags,
   values: StackValuesJson | undefined,
@@ -61,8 +61,10 @@ export function openPreview(
   allowedPaths.push(...envFiles.map((path) => resolve(path.trim())));
   const isIgnored = loadGitIgnored(folder);
   if (isIgnored === undefined)
-    session.warn(
-      `without git, only the names of files tell what is private: the preview ${stack} gets all but .env and .env.*`,
+    session.emit(
+      warning(
+        `without git, only the names of files tell what is private: the preview ${stack} gets all but .env and .env.*`,
+      ),
     );
   const isPrivate = (path: string) => {
     if (isIgnored === undefined) return /^\.env(\.|$)/.test(basename(path));
@@ -84,8 +86,10 @@ export function openPreview(
       const isNew = !withheld.has(path);
       withheld.add(path);
       if (isNew && withheld.size <= warningsMax)
-        session.warn(
-          `the preview ${stack} does not get this checkout's ${shown}, which is not in git and may belong to another stack; --with-file ${shown} sends it`,
+        session.emit(
+          warning(
+            `the preview ${stack} does not get this checkout's ${shown}, which is not in git and may belong to another stack; --with-file ${shown} sends it`,
+          ),
         );
       return true;
     },

@@ -2,7 +2,6 @@ import { existsSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import type { StackValuesJson } from "../../api/wire/variables.ts";
 import { decodeText } from "../../base/decode-text.ts";
-import type { Session } from "../../cli/session.ts";
 import { checkoutName } from "../../client/connection/client-name.ts";
 import { findGitRoot, gitTracks } from "../../project/checkout/git-ignored.ts";
 import { checkStackName } from "../../project/names.ts";
@@ -10,6 +9,7 @@ import { copiedStored } from "../../project/variables/edit-stored.ts";
 import { withCopiesInStore } from "../../project/variables/migrations/recorded-copies.ts";
 import type { Checkout } from "../../project/variables/read-inputs.ts";
 import { secretValues, storedNames } from "../../project/variables/stored-files.ts";
+import type { OperationSession } from "../session.ts";
 import { readValuesIfAllowed } from "../stacks/stored-values.ts";
 import type { Project } from "./open-project.ts";
 import { readBytes } from "./read-files.ts";
@@ -27,7 +27,7 @@ export interface DeployValues {
  * Reads the stack's variables and, on its first deploy, copies those of the stack `from`. Registers them for redaction.
  */
 export async function readDeployValues(
-  session: Session,
+  session: OperationSession,
   { stack, sources }: Project,
   from: string | undefined,
 ): Promise<DeployValues> {

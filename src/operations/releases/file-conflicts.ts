@@ -4,12 +4,13 @@ import {
   preserveLabel,
 } from "../../api/syntax/project-files/marks.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
-import { filterQuery, type Session } from "../../cli/session.ts";
+import { filterQuery } from "../../cli/session.ts";
 import { withRetry } from "../retry-request.ts";
+import { type OperationSession, warning } from "../session.ts";
 
 /** Warns about project files that tasks have modified too, where that fails no deploy, as after a rollback. */
 export async function warnOfConflicts(
-  session: Session,
+  session: OperationSession,
   services: readonly ServiceJson[],
 ): Promise<void> {
   // Services with writable project files: "lay" copies files into a volume, "files-rw" mounts them read-write.
@@ -28,8 +29,10 @@ export async function warnOfConflicts(
     const serviceTasks = tasks.filter(({ ServiceID }) => ServiceID === ID);
     const paths = [...new Set(serviceTasks.flatMap(({ Status }) => Status.ConflictingFiles ?? []))];
     if (paths.length === 0) continue;
-    session.warn(
-      `service ${Spec.Name} keeps ${paths.join(", ")} as it was written in the cluster, so the project's change is not in effect; to replace it and keep a copy, add \`${overwriteLabel}: ${paths.join()}\` to the service's labels; or end this warning with \`${preserveLabel}: ${paths.join()}\``,
+    session.emit(
+      warning(
+        `service ${Spec.Name} keeps ${paths.join(", ")} as it was written in the cluster, so the project's change is not in effect; to replace it and keep a copy, add \`${overwriteLabel}: ${paths.join()}\` to the service's labels; or end this warning with \`${preserveLabel}: ${paths.join()}\``,
+      ),
     );
   }
 }

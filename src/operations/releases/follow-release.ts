@@ -1,9 +1,9 @@
 import { isReleaseInProgress, type ReleaseJson } from "../../api/wire/release.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { releaseProgress } from "../../cli/deploy/release-progress.ts";
-import { Interrupted } from "../../cli/exit-code.ts";
 import type { Session } from "../../cli/session.ts";
-import { escapeControlInLines } from "../../cli/text/escape-control.ts";
+import { escapeControlInLines } from "../../client/text/escape-control.ts";
+import { Interrupted } from "../session.ts";
 import { getRelease, listReleases } from "../stacks/release-calls.ts";
 import { awaitOutcome, throwUnlessDone } from "../wait/await-outcome.ts";
 import type { ChangeState, GracePeriods } from "../wait/outcome.ts";

@@ -1,8 +1,8 @@
 import { hiddenValue } from "../../api/syntax/diff-values.ts";
 import type { ReleaseJson, ReleaseServiceJson } from "../../api/wire/release.ts";
 import { redactCompose, type ValueFlags } from "../../cli/output/redact-values.ts";
-import { formatAge, parseTime } from "../../cli/output/units.ts";
 import type { Column } from "../../cli/text/list.ts";
+import { formatAge, parseTime } from "../../client/text/units.ts";
 import { compareSpecs, type FieldChange } from "../../project/plan/compare-specs.ts";
 import { changesBetween } from "../../project/plan/object-changes.ts";
 import { databaseLines } from "../../project/plan/planned-database.ts";

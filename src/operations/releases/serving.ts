@@ -1,10 +1,10 @@
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
-import { Interrupted } from "../../cli/exit-code.ts";
 import { Progress } from "../../cli/output/progress.ts";
 import type { Session } from "../../cli/session.ts";
-import { escapeControlInLines } from "../../cli/text/escape-control.ts";
+import { escapeControlInLines } from "../../client/text/escape-control.ts";
 import { withRetry } from "../retry-request.ts";
+import { Interrupted } from "../session.ts";
 import { listServicesWithStatus } from "../stacks/stack-state.ts";
 import { awaitOutcome, routesOfServices } from "../wait/await-outcome.ts";
 import { findOutages, type ServiceOutage } from "../wait/outages.ts";

@@ -7,7 +7,6 @@ import type {
 } from "../../api/wire/release.ts";
 import { retry } from "../../base/async/retry.ts";
 import type { DiffSession } from "../../cli/deploy/diff-json.ts";
-import { Interrupted } from "../../cli/exit-code.ts";
 import { mayAsk } from "../../cli/input/confirm.ts";
 import { jsonOption } from "../../cli/output/json-option.ts";
 import { redactDiff, type ValueFlags, withValueFlag } from "../../cli/output/redact-values.ts";
@@ -25,6 +24,7 @@ import { fetchOnUndoSetting } from "../guard/deployed-setting.ts";
 import { guardedWrite, onlyAccepting } from "../guard/guarded-writes.ts";
 import { reviewFindings } from "../guard/review-findings.ts";
 import { reportUncheckedImages } from "../plan/unchecked-images.ts";
+import { Interrupted } from "../session.ts";
 import { withDelegatedLogins } from "../stacks/delegate-logins.ts";
 import { createRelease } from "../stacks/release-calls.ts";
 import { type GracePeriods, releaseGraceMs } from "../wait/outcome.ts";

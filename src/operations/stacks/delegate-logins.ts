@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ReleaseJson } from "../../api/wire/release.ts";
-import type { Session } from "../../cli/session.ts";
 import { hasRegistryLogins, registryLogins } from "../../client/connection/registry-auth.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { withRetry } from "../retry-request.ts";
+import type { OperationSession } from "../session.ts";
 
 const pollMs = 1_000;
 
@@ -12,7 +12,7 @@ const pollMs = 1_000;
  * with whether any were sent.
  */
 export async function delegateRegistryLogins(
-  session: Session,
+  session: OperationSession,
   stack: string,
   images: readonly string[],
 ): Promise<boolean> {
@@ -33,7 +33,7 @@ export async function delegateRegistryLogins(
 
 /** Runs `wait`, and meanwhile resends the credentials if a newly elected leader lacks them. */
 export async function withDelegatedLogins<T>(
-  session: Session,
+  session: OperationSession,
   release: ReleaseJson,
   wait: () => Promise<T>,
 ): Promise<T> {
@@ -48,7 +48,7 @@ export function imagesOf({ Services }: ReleaseJson): string[] {
 }
 
 async function keepLoginsDelegated(
-  session: Session,
+  session: OperationSession,
   release: ReleaseJson,
   signal: AbortSignal,
 ): Promise<void> {

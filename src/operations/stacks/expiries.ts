@@ -1,11 +1,10 @@
 import { createdWithoutExpiry, lifetimeForm, readLifetimeMs } from "../../api/syntax/lifetime.ts";
 import type { ExpiryJson } from "../../api/wire/expiry.ts";
-import { Interrupted } from "../../cli/exit-code.ts";
-import type { Session } from "../../cli/session.ts";
 import { ignoreUnknownRoute } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
 import { pause } from "../pause.ts";
 import { withRetry } from "../retry-request.ts";
+import { Interrupted, type OperationSession } from "../session.ts";
 import { listStackServices } from "./stack-state.ts";
 
 const pollMs = 300;
@@ -22,7 +21,11 @@ export function checkLifetime(text: string | undefined): void {
  * Throws, before anything is built, if the stack cannot be given this expiry. If a stack of that name is being removed,
  * waits for that first.
  */
-export async function checkExpiry(session: Session, stack: string, text: string): Promise<void> {
+export async function checkExpiry(
+  session: OperationSession,
+  stack: string,
+  text: string,
+): Promise<void> {
   if (isNever(text)) return;
   const existingExpiry = await awaitPendingRemoval(session, stack);
   if (existingExpiry !== undefined) return;
@@ -38,12 +41,15 @@ export function expiryText(stack: string, text: string): string {
 }
 
 /** Lists the expiries of all stacks. Empty with dockerd. */
-export async function listExpiries({ client }: Session): Promise<ExpiryJson[]> {
+export async function listExpiries({ client }: OperationSession): Promise<ExpiryJson[]> {
   return (await client.stacks.expiries().catch(ignoreUnknownRoute)) ?? [];
 }
 
 /** Lets the leader remove a stack with its own volumes, and waits for that. */
-export async function removeStackAndVolumes(session: Session, stack: string): Promise<void> {
+export async function removeStackAndVolumes(
+  session: OperationSession,
+  stack: string,
+): Promise<void> {
   await withRetry(session, () => session.client.stacks.end(stack, { volumes: true }));
   await awaitPendingRemoval(session, stack);
 }
@@ -54,7 +60,7 @@ function isNever(lifetime: string): boolean {
 
 // Waits while the stack is being removed, then returns its expiry, if it has one.
 async function awaitPendingRemoval(
-  session: Session,
+  session: OperationSession,
   stack: string,
 ): Promise<ExpiryJson | undefined> {
   const untilMs = session.now() + removalTimeoutMs;

@@ -1,9 +1,12 @@
 import { stackLabel } from "../../api/syntax/stack-label.ts";
-import type { Session } from "../../cli/session.ts";
-import { similarNames } from "../../cli/text/similar-names.ts";
+import { similarNames } from "../../client/text/similar-names.ts";
+import { type OperationSession, warning } from "../session.ts";
 
 /** Lists the names of one kind of object. The daemon leaves out those that the user may not see. */
-export type NameSource = (session: Session, signal?: AbortSignal) => Promise<readonly string[]>;
+export type NameSource = (
+  session: OperationSession,
+  signal?: AbortSignal,
+) => Promise<readonly string[]>;
 
 /**
  * The names of the cluster's objects by kind, for shell completion and "Did you mean". `signal` ends the wait for the
@@ -48,13 +51,15 @@ export type ObjectKind = keyof typeof objectNames;
 
 /** Warns if there is no such object. For commands that succeed anyway, and would make it look like an empty one. */
 export async function warnIfUnknown(
-  session: Session,
+  session: OperationSession,
   kind: ObjectKind,
   name: string,
 ): Promise<void> {
   const existing = await objectNames[kind](session).catch(() => [name]);
   if (existing.includes(name)) return;
-  session.warn(`there is no ${kind} ${name}${suggestionLine(kind, similarNames(name, existing))}`);
+  session.emit(
+    warning(`there is no ${kind} ${name}${suggestionLine(kind, similarNames(name, existing))}`),
+  );
 }
 
 /** The line to append to a message about an unknown name, or "" without similar `names`. */

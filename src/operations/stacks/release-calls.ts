@@ -6,7 +6,6 @@ import {
   type ReleaseOptionsJson,
   type ReleaseRequestJson,
 } from "../../api/wire/release.ts";
-import type { Session } from "../../cli/session.ts";
 import { clientName } from "../../client/connection/client-name.ts";
 import { hasRegistryLogins } from "../../client/connection/registry-auth.ts";
 import { needsSkepd } from "../../client/connection/response-error.ts";
@@ -14,10 +13,14 @@ import { ignoreUnknownRoute } from "../../client/routes/api-error.ts";
 import type { RequestExtras } from "../../client/routes/caller.ts";
 import { imageOf } from "../../project/plan/resolve-images.ts";
 import { withRetry } from "../retry-request.ts";
+import type { OperationSession } from "../session.ts";
 import { delegateRegistryLogins, imagesOf } from "./delegate-logins.ts";
 
 /** The releases of a stack without their specs, newest first. */
-export async function listReleases(session: Session, stack: string): Promise<ReleaseJson[]> {
+export async function listReleases(
+  session: OperationSession,
+  stack: string,
+): Promise<ReleaseJson[]> {
   try {
     return await session.client.releases.list(stack);
   } catch (error) {
@@ -28,7 +31,7 @@ export async function listReleases(session: Session, stack: string): Promise<Rel
 }
 
 export function getRelease(
-  session: Session,
+  session: OperationSession,
   stack: string,
   number: number,
   { isBrief = false } = {},
@@ -38,7 +41,7 @@ export function getRelease(
 
 /** Requests a deploy or, with `to`, a rollback. Retries across leader changes; `RequestID` makes that idempotent. */
 export async function createRelease(
-  session: Session,
+  session: OperationSession,
   stack: string,
   request: ReleaseRequestJson | ReleaseOptionsJson,
   {
@@ -69,7 +72,7 @@ export async function createRelease(
 
 /** Undoes a release. Rejects unless it is being deployed. */
 export async function cancelRelease(
-  session: Session,
+  session: OperationSession,
   stack: string,
   number: number,
 ): Promise<void> {
@@ -77,7 +80,7 @@ export async function cancelRelease(
 }
 
 /** Deletes a stack's release history, which also aborts a release in progress. */
-export async function removeReleases(session: Session, stack: string): Promise<void> {
+export async function removeReleases(session: OperationSession, stack: string): Promise<void> {
   await session.client.releases.removeAll(stack).catch(ignoreUnknownRoute);
 }
 

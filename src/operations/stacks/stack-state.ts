@@ -1,10 +1,11 @@
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
-import { filterQuery, type Session } from "../../cli/session.ts";
+import { filterQuery } from "../../cli/session.ts";
 import type { StackState } from "../../project/specs/stack-state.ts";
+import type { OperationSession } from "../session.ts";
 
 /** Fetches the stack's services, and all networks, secrets and configs. */
-export async function readState(session: Session, stack: string): Promise<StackState> {
+export async function readState(session: OperationSession, stack: string): Promise<StackState> {
   const { client } = session;
   return {
     services: await listStackServices(session, stack),
@@ -15,14 +16,20 @@ export async function readState(session: Session, stack: string): Promise<StackS
 }
 
 /** The services of a stack, sorted by name. */
-export async function listStackServices(session: Session, stack: string): Promise<ServiceJson[]> {
+export async function listStackServices(
+  session: OperationSession,
+  stack: string,
+): Promise<ServiceJson[]> {
   const filters = filterQuery([], { label: [`${stackLabel}=${stack}`] });
   const services = await session.client.services.list({ filters });
   return services.sort((a, b) => (a.Spec.Name < b.Spec.Name ? -1 : 1));
 }
 
 /** The services of a stack, including their status. */
-export function listServicesWithStatus({ client }: Session, stack: string): Promise<ServiceJson[]> {
+export function listServicesWithStatus(
+  { client }: OperationSession,
+  stack: string,
+): Promise<ServiceJson[]> {
   const filters = filterQuery([], { label: [`${stackLabel}=${stack}`] });
   return client.services.list({ filters, status: true });
 }

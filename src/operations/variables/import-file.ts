@@ -1,7 +1,6 @@
 import { normalize, relative, resolve } from "node:path";
 import { checkEnvFile } from "../../cli/env/parse-values.ts";
 import { readBounded, readFlagBytes } from "../../cli/input/flag-file.ts";
-import type { Session } from "../../cli/session.ts";
 import { noContext } from "../../project/semantics/draft.ts";
 import { invalid } from "../../project/values/values.ts";
 import type { EnvCommand } from "../../project/variables/edit-stored.ts";
@@ -11,6 +10,7 @@ import { readInputs } from "../../project/variables/read-inputs.ts";
 import { importedFile } from "../../project/variables/stored-files.ts";
 import { openProject, type ProjectFlags } from "../project/open-project.ts";
 import { checkoutOf } from "../project/read-variables.ts";
+import { type OperationSession, warning } from "../session.ts";
 import type { EnvTarget } from "./apply-change.ts";
 
 export interface ImportFlags extends ProjectFlags {
@@ -26,7 +26,7 @@ export interface EnvImport {
 
 /** Reads the file of `skep env import`. Throws INVALID_ARGUMENT. */
 export async function readEnvImport(
-  session: Session,
+  session: OperationSession,
   file: string,
   flags: ImportFlags,
 ): Promise<EnvImport> {
@@ -38,12 +38,14 @@ export async function readEnvImport(
     ? readBounded(process.stdin, displayName)
     : readFlagBytes("<file>", file));
   const { warnings, text } = checkEnvFile(bytes, displayName);
-  for (const warning of warnings) session.warn(warning);
+  for (const text of warnings) session.emit(warning(text));
   const stackInFile = valuesIn(text).get("COMPOSE_PROJECT_NAME") || undefined;
   const projectName = flags.projectName ?? (process.env["COMPOSE_PROJECT_NAME"] || stackInFile);
   if (stackInFile !== undefined && stackInFile !== projectName)
-    session.warn(
-      `${displayName} names the stack ${stackInFile}, but it goes to ${projectName}, as this command says`,
+    session.emit(
+      warning(
+        `${displayName} names the stack ${stackInFile}, but it goes to ${projectName}, as this command says`,
+      ),
     );
   const local = await localFiles({ ...flags, projectName });
   const path = flags.as ? normalize(flags.as) : relative(local.folder, resolve(file));
@@ -64,8 +66,10 @@ export async function readEnvImport(
       const isUnread =
         Inputs && ![...Inputs.Files, ...local.files].some((role) => role.Path === Path);
       if (Kind === "env" && isUnread)
-        session.warn(
-          `the stack does not read ${Path}, so these values count only when a deploy names that file`,
+        session.emit(
+          warning(
+            `the stack does not read ${Path}, so these values count only when a deploy names that file`,
+          ),
         );
       return { kind: "import", file: importedFile(Kind, Path, text) };
     },

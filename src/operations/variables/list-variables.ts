@@ -1,8 +1,8 @@
-import { formatAge, parseTime } from "../../cli/output/units.ts";
 import type { ListingFlags, Session } from "../../cli/session.ts";
 import { printList } from "../../cli/session.ts";
 import type { Column } from "../../cli/text/list.ts";
 import { checkFormat } from "../../cli/text/list.ts";
+import { formatAge, parseTime } from "../../client/text/units.ts";
 import { noContext } from "../../project/semantics/draft.ts";
 import { invalid } from "../../project/values/values.ts";
 import { noInputs } from "../../project/variables/changed-inputs.ts";

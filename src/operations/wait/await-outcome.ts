@@ -1,10 +1,10 @@
 import { routesIn } from "../../api/syntax/service-labels.ts";
 import type { OutdatedProxyJson, RouteJson } from "../../api/wire/route.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
-import type { Session } from "../../cli/session.ts";
-import { escapeControl, escapeControlInLines } from "../../cli/text/escape-control.ts";
+import { escapeControl, escapeControlInLines } from "../../client/text/escape-control.ts";
 import { adaptivePollDelay } from "../pause.ts";
 import { withRetry } from "../retry-request.ts";
+import { type OperationSession, warning } from "../session.ts";
 import {
   type ChangeState,
   type GracePeriods,
@@ -40,7 +40,7 @@ export interface WaitLimits {
  * routes. Warns about those that do not. The outcome is undefined if Ctrl-C or the deadline came before the change's end.
  */
 export async function awaitOutcome<T>(
-  session: Session,
+  session: OperationSession,
   observe: () => Promise<Observation<T>>,
   { graceMs = {}, untilMs = Number.POSITIVE_INFINITY }: WaitLimits = {},
 ): Promise<{ readonly outcome: Outcome | undefined; readonly value: T }> {
@@ -59,7 +59,7 @@ export async function awaitOutcome<T>(
       isDone && session.interrupted.aborted ? routesTimeoutMs : session.now() - sinceMs;
     const outcome = nextOutcome({ change, graceMs, waitedMs, proxies });
     if (outcome !== undefined) {
-      for (const text of proxyMessages(proxies)) session.warn(escapeControl(text));
+      for (const text of proxyMessages(proxies)) session.emit(warning(escapeControl(text)));
       return { outcome, value };
     }
     const mayContinue = (isDone || session.now() <= untilMs) && (await pause());
@@ -68,7 +68,10 @@ export async function awaitOutcome<T>(
 }
 
 /** Waits for the proxies after a change that is already done. Resolves with whether all reachable ones have it. */
-export async function awaitRoutes(session: Session, routes: RouteFilter): Promise<boolean> {
+export async function awaitRoutes(
+  session: OperationSession,
+  routes: RouteFilter,
+): Promise<boolean> {
   const observed = { change: { kind: "done" }, routes, value: undefined } as const;
   return (await awaitOutcome(session, async () => observed)).outcome?.kind === "serving";
 }
@@ -81,7 +84,7 @@ export function routesOfServices(services: readonly ServiceJson[]): RouteFilter 
 
 /** Rejects if the change has failed or is blocked. `note` says what becomes of a blocked change. */
 export async function throwUnlessDone(
-  session: Session,
+  session: OperationSession,
   outcome: Outcome | undefined,
   note: string | (() => Promise<string>),
 ): Promise<void> {
@@ -94,7 +97,7 @@ export async function throwUnlessDone(
 
 // The change has succeeded, so an error here must not fail the command. dockerd, for one, has no routes.
 async function readOutdatedProxies(
-  session: Session,
+  session: OperationSession,
   routes: RouteFilter,
 ): Promise<OutdatedProxyJson[]> {
   const list = await withRetry(session, () => session.client.routes.list()).catch(() => undefined);

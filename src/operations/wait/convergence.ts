@@ -3,7 +3,7 @@ import type { NodeJson } from "../../api/wire/node.ts";
 import { pullNoteOf, taskReason, updateReason } from "../../api/wire/reasons.ts";
 import { hasSlots, type ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson, TaskStateJson } from "../../api/wire/task.ts";
-import { truncated } from "../../cli/output/units.ts";
+import { truncated } from "../../client/text/units.ts";
 import {
   currentRunOf,
   evaluateService,

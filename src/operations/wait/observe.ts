@@ -1,18 +1,22 @@
 import type { TaskJson } from "../../api/wire/task.ts";
-import { filterQuery, type Session } from "../../cli/session.ts";
+import { filterQuery } from "../../cli/session.ts";
 import { hasReason } from "../../client/routes/api-error.ts";
+import type { OperationSession } from "../session.ts";
 
 export type TaskFilters = Readonly<Record<string, readonly string[]>>;
 
 /** Fetches the inputs of `evaluateService`: the service, its up-to-date tasks, and the nodes. */
-export async function observeService(session: Session, serviceId: string) {
+export async function observeService(session: OperationSession, serviceId: string) {
   const service = await session.client.services.inspect(serviceId, { status: true });
   const tasks = await listUpToDate(session, { service: [serviceId] });
   return { service, tasks, nodes: await session.client.nodes.list() };
 }
 
 /** Lists the matching tasks that have their service's current spec. */
-export function listUpToDate({ client }: Session, filters: TaskFilters): Promise<TaskJson[]> {
+export function listUpToDate(
+  { client }: OperationSession,
+  filters: TaskFilters,
+): Promise<TaskJson[]> {
   const list = (name: string) =>
     client.tasks.list({ filters: filterQuery([], { ...filters, [name]: ["true"] }) });
   return list("up-to-date").catch((error: unknown) => {

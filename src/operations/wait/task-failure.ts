@@ -1,7 +1,7 @@
 import type { TaskJson } from "../../api/wire/task.ts";
 import { frames } from "../../cli/output/logs.ts";
-import type { Session } from "../../cli/session.ts";
-import { escapeControlInLines } from "../../cli/text/escape-control.ts";
+import { escapeControlInLines } from "../../client/text/escape-control.ts";
+import type { OperationSession } from "../session.ts";
 
 const linesMax = 20;
 const textLengthMax = 16 * 1024;
@@ -10,7 +10,7 @@ const logsTimeoutMs = 10_000;
 
 /** Builds an error from `message`. With `taskId`, appends that task's error and last log lines if they can be read. */
 export async function buildTaskError(
-  session: Session,
+  session: OperationSession,
   message: string,
   taskId = "",
   advice?: string,
@@ -30,7 +30,7 @@ export async function buildTaskError(
   return new Error(escapeControlInLines(text + tail + log));
 }
 
-async function lastLines(session: Session, { ID, Spec }: TaskJson): Promise<string> {
+async function lastLines(session: OperationSession, { ID, Spec }: TaskJson): Promise<string> {
   const query = { stdout: 1, stderr: 1, tail: linesMax };
   const signal = AbortSignal.any([session.interrupted, AbortSignal.timeout(logsTimeoutMs)]);
   const body = await session.client.tasks.logs(ID, { ...query, signal });

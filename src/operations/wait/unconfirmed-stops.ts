@@ -2,10 +2,11 @@ import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { byText } from "../../base/lists.ts";
-import { filterQuery, type Session } from "../../cli/session.ts";
-import { escapeControl } from "../../cli/text/escape-control.ts";
+import { filterQuery } from "../../cli/session.ts";
 import type { RequestExtras } from "../../client/routes/caller.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
 import { pause } from "../pause.ts";
+import { type OperationSession, warning } from "../session.ts";
 import { hasEnded } from "./evaluate-service.ts";
 import { listUpToDate, type TaskFilters } from "./observe.ts";
 
@@ -47,15 +48,17 @@ export function hostnamesOf(stops: readonly NodeTasks[]): string {
  * final message.
  */
 export function warnOfUnreachable(
-  session: Session,
+  session: OperationSession,
   owner: string,
   stops: readonly NodeTasks[],
 ): string | undefined {
   const unreachable = stops.filter(({ state }) => state !== "ready");
   for (const { hostname, count } of unreachable) {
     const tasks = count === 1 ? "1 task" : `${count} tasks`;
-    session.warn(
-      `node ${hostname} is unreachable, so ${tasks} of ${owner} may run there until its daemon reaches the managers`,
+    session.emit(
+      warning(
+        `node ${hostname} is unreachable, so ${tasks} of ${owner} may run there until its daemon reaches the managers`,
+      ),
     );
   }
   return unreachable.length > 0 ? `${hostnamesOf(unreachable)} may still run old tasks` : undefined;
@@ -65,7 +68,10 @@ export function warnOfUnreachable(
  * Tasks that were scaled down or are outdated, and have not stopped yet. Excludes tasks replaced only because of a
  * failover.
  */
-async function readObsoleteTasks(session: Session, filters: TaskFilters): Promise<TaskJson[]> {
+async function readObsoleteTasks(
+  session: OperationSession,
+  filters: TaskFilters,
+): Promise<TaskJson[]> {
   const stopping = (await readTasks(session, filters)).filter(
     (task) => mayRun(task) && ["shutdown", "remove"].includes(task.DesiredState ?? ""),
   );
@@ -80,7 +86,7 @@ async function readObsoleteTasks(session: Session, filters: TaskFilters): Promis
  * because a just-partitioned node looks the same as one whose tasks are in their stop grace period.
  */
 export async function awaitStops(
-  session: Session,
+  session: OperationSession,
   serviceId: string,
   untilMs: number,
 ): Promise<NodeTasks[]> {
@@ -96,7 +102,7 @@ export async function awaitStops(
 
 /** `warnOfUnreachable` for the obsolete tasks of a service or stack. */
 export async function warnOfObsoleteTasks(
-  session: Session,
+  session: OperationSession,
   kind: "service" | "stack",
   name: string,
 ): Promise<string | undefined> {
@@ -106,14 +112,14 @@ export async function warnOfObsoleteTasks(
 }
 
 /** `warnOfUnreachable` for all tasks of a stack. */
-export async function warnOfRemovedStack(session: Session, name: string): Promise<void> {
+export async function warnOfRemovedStack(session: OperationSession, name: string): Promise<void> {
   const stops = await onUnreachableNodes(session, stackFilters(name), readTasks);
   warnOfUnreachable(session, `stack ${name}`, stops);
 }
 
 /** Removes a service, and warns of the unreachable nodes that have its tasks. */
 export async function removeService(
-  session: Session,
+  session: OperationSession,
   ref: string,
   name = ref,
   extras?: RequestExtras,
@@ -125,7 +131,7 @@ export async function removeService(
 }
 
 async function onUnreachableNodes(
-  session: Session,
+  session: OperationSession,
   filters: TaskFilters,
   read: typeof readTasks,
 ): Promise<NodeTasks[]> {
@@ -134,7 +140,7 @@ async function onUnreachableNodes(
   return unreachable.length === 0 ? [] : tasksByNode(await read(session, filters), unreachable);
 }
 
-function readTasks({ client }: Session, filters: TaskFilters): Promise<TaskJson[]> {
+function readTasks({ client }: OperationSession, filters: TaskFilters): Promise<TaskJson[]> {
   return client.tasks.list({ filters: filterQuery([], filters) }).catch(() => []);
 }
 

@@ -1,7 +1,7 @@
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { Progress } from "../../cli/output/progress.ts";
 import { formatUserError, type Session } from "../../cli/session.ts";
-import { escapeControl } from "../../cli/text/escape-control.ts";
+import { escapeControl } from "../../client/text/escape-control.ts";
 import { awaitOutcome, routesOfServices } from "./await-outcome.ts";
 import { evaluateService, isJob } from "./evaluate-service.ts";
 import { type ChangeState, followUpGraceMs } from "./outcome.ts";

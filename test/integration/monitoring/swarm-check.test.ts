@@ -4,7 +4,7 @@ import type { ProblemsJson } from "../../../src/api/wire/problem.ts";
 import type { SwarmCheckJson } from "../../../src/api/wire/swarm-check.ts";
 import { must } from "../../../src/base/assert.ts";
 import { ensureCa, issueServer } from "../../../src/cli/access/api-certificates.ts";
-import { lossLines } from "../../../src/cli/output/risk-lines.ts";
+import { lossLines } from "../../../src/client/text/risk-lines.ts";
 import { scriptImage } from "../../support/cluster/script-service.ts";
 import { getJson, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";

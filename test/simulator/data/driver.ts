@@ -6,6 +6,7 @@ import { runCommand } from "../../../src/base/command.ts";
 import { errorMessage } from "../../../src/base/errors.ts";
 import type { Random } from "../../../src/base/random.ts";
 import { makeProgram } from "../../../src/cli/program.ts";
+import { printEmitted } from "../../../src/cli/session.ts";
 import { emptyAssignmentSet } from "../../../src/worker/agent/assignment-set.ts";
 import type {
   CommandDriver,
@@ -103,7 +104,14 @@ export class SimDriver implements CommandDriver {
     const lines: string[] = [];
     const print = (text: string) => void lines.push(text);
     const session = {
-      ...{ client: this.#leader, print, warn: print, terminal: false, columns: 80 },
+      ...{
+        client: this.#leader,
+        print,
+        warn: print,
+        emit: printEmitted,
+        terminal: false,
+        columns: 80,
+      },
       interrupted: new AbortController().signal,
       now: () => this.#clock.now(),
     };

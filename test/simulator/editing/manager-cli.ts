@@ -4,6 +4,7 @@ import { must } from "../../../src/base/assert.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import type { Random } from "../../../src/base/random.ts";
 import type { Session } from "../../../src/cli/session.ts";
+import { printEmitted } from "../../../src/cli/session.ts";
 import { ApiClient, type CallOptions } from "../../../src/client/connection/client.ts";
 import { ApiError } from "../../../src/client/routes/api-error.ts";
 import { createControlApi } from "../../../src/manager/control/control-api.ts";
@@ -34,7 +35,7 @@ export class ManagerCli extends ApiClient {
     });
     this.#app = new RestApp({ backend: { cluster, node: new FakeBackend(deps).node }, ...deps });
     this.#session = {
-      ...{ client: this, print() {}, warn() {}, terminal: false, columns: 80 },
+      ...{ client: this, print() {}, warn() {}, emit: printEmitted, terminal: false, columns: 80 },
       interrupted: new AbortController().signal,
       now: () => clock.now(),
     };

@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import type { Session } from "../../../src/cli/session.ts";
+import { printEmitted } from "../../../src/cli/session.ts";
 
 /** A session without a terminal. Unless `parts` say otherwise, it prints nothing and its time stands still. */
 export function aSession(parts: Pick<Session, "client"> & Partial<Session>): Session {
@@ -7,6 +8,7 @@ export function aSession(parts: Pick<Session, "client"> & Partial<Session>): Ses
   return {
     print() {},
     warn() {},
+    emit: printEmitted,
     terminal: false,
     columns: 80,
     interrupted,

@@ -2,15 +2,16 @@ import assert from "node:assert/strict";
 import type { ClusterVolumeJson, TransferJson } from "../../../src/api/wire/cluster-volume.ts";
 import { Progress } from "../../../src/cli/output/progress.ts";
 import { noNames, taskNotes, taskRows } from "../../../src/cli/output/tasks.ts";
+import { printEmitted } from "../../../src/cli/session.ts";
 import { leavingVolumes } from "../../../src/cli/volume/leaving-volumes.ts";
+import { transferOutcome } from "../../../src/cli/volume/wait-for-transfer.ts";
+import { ApiClient } from "../../../src/client/connection/client.ts";
 import {
   backupText,
   staleCopyText,
   transferText,
   volumeNotes,
-} from "../../../src/cli/volume/volume-texts.ts";
-import { transferOutcome } from "../../../src/cli/volume/wait-for-transfer.ts";
-import { ApiClient } from "../../../src/client/connection/client.ts";
+} from "../../../src/client/text/volume-texts.ts";
 import { wireTask } from "../../support/console/wire-objects.ts";
 
 const nowMs = Date.parse("2026-03-10T12:00:00Z");
@@ -163,6 +164,7 @@ describe("progress", () => {
       client,
       print,
       warn: print,
+      emit: printEmitted,
       terminal,
       columns: 10,
       interrupted,

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import tar from "tar-stream";
 import type { LogLineJson } from "../../../src/api/wire/log-line.ts";
-import { SeenLines } from "../../../src/cli/logs/seen-lines.ts";
 import { sortedByTime } from "../../../src/cli/logs/sort-lines.ts";
 import { resolveShortName, shadowedName } from "../../../src/cli/project/short-names.ts";
 import { parsePorts } from "../../../src/cli/relay/forward.ts";
@@ -12,6 +11,7 @@ import { startOrder } from "../../../src/cli/stack/stop-and-start.ts";
 import { goesInside } from "../../../src/cli/volume/copy.ts";
 import { CopyProgress } from "../../../src/cli/volume/copy-progress.ts";
 import { unpackTo } from "../../../src/cli/volume/local-files.ts";
+import { SeenLines } from "../../../src/client/text/seen-lines.ts";
 import { tempFolder } from "../../support/folders.ts";
 
 describe("short names", () => {

@@ -1,4 +1,4 @@
-import { similarNames } from "../../../src/cli/text/similar-names.ts";
+import { similarNames } from "../../../src/client/text/similar-names.ts";
 import { table } from "../../support/tables.ts";
 
 const existing = ["shop_data", "shop_data", "blog_data", "uploads", "my_app_media"];

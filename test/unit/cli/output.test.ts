@@ -5,11 +5,11 @@ import { elapsedInWords } from "../../../src/base/elapsed.ts";
 import { formatBytes } from "../../../src/base/size.ts";
 import { addTaskPrefix, type Frame, frames, inTimeOrder } from "../../../src/cli/output/logs.ts";
 import { taskNotes, taskRows } from "../../../src/cli/output/tasks.ts";
-import { parseTime, shortId } from "../../../src/cli/output/units.ts";
 import { sourceLabel } from "../../../src/cli/service/logs.ts";
 import { filterQuery } from "../../../src/cli/session.ts";
 import { checkFormat, formatList } from "../../../src/cli/text/list.ts";
-import { formatTable } from "../../../src/cli/text/table.ts";
+import { formatTable } from "../../../src/client/text/table.ts";
+import { parseTime, shortId } from "../../../src/client/text/units.ts";
 
 const nowMs = Date.parse("2026-01-01T00:10:00Z");
 

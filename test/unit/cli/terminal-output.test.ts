@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { formatSummary } from "../../../src/cli/output/summary.ts";
 import { formatUserError } from "../../../src/cli/session.ts";
+import { formatList, formatTemplate } from "../../../src/cli/text/list.ts";
 import {
   escapeControl,
   escapeControlInLines,
   escapeOutput,
-} from "../../../src/cli/text/escape-control.ts";
-import { formatList, formatTemplate } from "../../../src/cli/text/list.ts";
-import { formatTable } from "../../../src/cli/text/table.ts";
+} from "../../../src/client/text/escape-control.ts";
+import { formatTable } from "../../../src/client/text/table.ts";
 
 const evil = "web\u001b[31m\r\nfake line\u202e";
 const shown = "web\\x1b[31m\\r\\nfake line\\u202e";

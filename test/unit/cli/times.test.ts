@@ -6,7 +6,7 @@ import {
   timeSeconds,
   untilFilter,
 } from "../../../src/cli/input/times.ts";
-import { zonedTime } from "../../../src/cli/text/local-time.ts";
+import { zonedTime } from "../../../src/client/text/local-time.ts";
 
 describe("times as people type them", () => {
   const zone = process.env["TZ"];

@@ -1,5 +1,5 @@
 import { useEffect, useState } from "preact/hooks";
-import { formatAge } from "../../../cli/output/units.ts";
+import { formatAge } from "../../../client/text/units.ts";
 
 const dateAndTime = new Intl.DateTimeFormat(undefined, {
   dateStyle: "medium",

@@ -1,6 +1,6 @@
 import type { LogLineJson, LogRecordJson } from "../../../api/wire/log-line.ts";
 import { byText } from "../../../base/lists.ts";
-import { SeenLines } from "../../../cli/logs/seen-lines.ts";
+import { SeenLines } from "../../../client/text/seen-lines.ts";
 import { plainText } from "../components/plain-text.ts";
 
 /** Older lines are dropped. */

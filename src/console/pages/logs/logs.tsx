@@ -1,7 +1,7 @@
 import "./logs.css";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { logPattern } from "../../../api/syntax/log-pattern.ts";
-import { localTime, zoneName } from "../../../cli/text/local-time.ts";
+import { localTime, zoneName } from "../../../client/text/local-time.ts";
 import { Card, ErrorNotice } from "../components/page.tsx";
 import { type LogLine, linesMax } from "./log-buffer.ts";
 import { type LogSource, type LogState, type LogViewQuery, useLog } from "./use-log.ts";

@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 import type { NodeCheckJson } from "../../../api/wire/swarm-check.ts";
-import { byRemedy, lossLines, type RiskLine } from "../../../cli/output/risk-lines.ts";
+import { byRemedy, lossLines, type RiskLine } from "../../../client/text/risk-lines.ts";
 import { api } from "../api/daemon.ts";
 import { Allowed } from "../components/allowed.tsx";
 import { LoadError } from "../components/load-error.tsx";

@@ -1,6 +1,6 @@
 import type { ServiceJson } from "../../../api/wire/service.ts";
 import type { TaskJson } from "../../../api/wire/task.ts";
-import { formatAge } from "../../../cli/output/units.ts";
+import { formatAge } from "../../../client/text/units.ts";
 import { type Cluster, nodeName } from "../state/cluster.ts";
 
 export interface TaskRow {

@@ -1,7 +1,7 @@
 import { volumeSettingsIn } from "../../../api/syntax/volume-labels.ts";
 import { type ClusterVolumeJson, isTracked } from "../../../api/wire/cluster-volume.ts";
 import type { ServiceJson } from "../../../api/wire/service.ts";
-import { backupText } from "../../../cli/volume/volume-texts.ts";
+import { backupText } from "../../../client/text/volume-texts.ts";
 import { api } from "../api/daemon.ts";
 import { LoadError } from "../components/load-error.tsx";
 import { Card } from "../components/page.tsx";

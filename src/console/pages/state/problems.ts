@@ -1,5 +1,5 @@
 import type { ProblemJson } from "../../../api/wire/problem.ts";
-import { problemGroups } from "../../../cli/output/problem-groups.ts";
+import { problemGroups } from "../../../client/text/problem-groups.ts";
 import type { Health, Tone } from "./health.ts";
 
 export function problemTone({ Severity }: ProblemJson): Tone {

@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 import type { VolumeBackupJson } from "../../../api/wire/volume-backup.ts";
-import { confirmedQuery } from "../../../cli/volume/volume-texts.ts";
+import { confirmedQuery } from "../../../client/text/volume-texts.ts";
 import { api } from "../api/daemon.ts";
 import { Allowed } from "../components/allowed.tsx";
 import { Dialog } from "../components/dialog.tsx";

@@ -6,7 +6,7 @@ import {
   staleCopyText,
   transferText,
   volumeNotes,
-} from "../../../cli/volume/volume-texts.ts";
+} from "../../../client/text/volume-texts.ts";
 import { ServiceLink } from "../components/service-link.tsx";
 import { Status } from "../components/status.tsx";
 import { type Columns, Table } from "../components/table.tsx";

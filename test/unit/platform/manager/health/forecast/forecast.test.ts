@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { proxyLabels } from "../../../../../../src/api/syntax/routes/proxy-settings.ts";
 import { must } from "../../../../../../src/base/assert.ts";
-import { lossLines } from "../../../../../../src/cli/output/risk-lines.ts";
+import { lossLines } from "../../../../../../src/client/text/risk-lines.ts";
 import type { ClusterInput } from "../../../../../../src/gen/skep/Cluster.ts";
 import type { NodeInput } from "../../../../../../src/gen/skep/Node.ts";
 import type { ServiceSpecInput } from "../../../../../../src/gen/skep/ServiceSpec.ts";

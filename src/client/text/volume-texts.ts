@@ -10,7 +10,7 @@ import type {
 } from "../../api/wire/volume-backup.ts";
 import { elapsedInWords } from "../../base/elapsed.ts";
 import { formatBytes } from "../../base/size.ts";
-import { formatAge, parseTime, shortBackupId, shortId } from "../output/units.ts";
+import { formatAge, parseTime, shortBackupId, shortId } from "./units.ts";
 
 // The web console uses this file too, so it must not import Node.js modules.
 

@@ -1,0 +1,38 @@
+import type { Masks } from "../api/syntax/variables/mask.ts";
+import type { ApiClient } from "../client/connection/client.ts";
+
+/** A sentence for the user. A notice reports something that was expected. */
+export interface Message {
+  readonly kind: "warning" | "notice";
+  readonly text: string;
+}
+
+/** What the CLI or the console gives to an operation. `Event` is what the operation reports besides messages. */
+export interface OperationSession<Event = never> {
+  readonly client: ApiClient;
+  /** Ends the waiting. A change that the leader has accepted continues. */
+  readonly interrupted: AbortSignal;
+  readonly now: () => number;
+  readonly emit: (event: Message | Event) => void;
+  /** Asks the user, and throws CANCELLED unless they agree. Absent if nobody can be asked. */
+  readonly confirm?: ((question: string) => Promise<void>) | undefined;
+  /** Registers stored values that the operation has read, and that no output may show from now on. */
+  readonly hide?: (values: readonly string[]) => void;
+  /** The masks for those values. Messages get `message` anyway, so pass only a program's output through `data`. */
+  readonly masks?: Masks;
+}
+
+export function warning(text: string): Message {
+  return { kind: "warning", text };
+}
+
+export function notice(text: string): Message {
+  return { kind: "notice", text };
+}
+
+export function isMessage(event: { readonly kind: string }): event is Message {
+  return event.kind === "warning" || event.kind === "notice";
+}
+
+/** The user stopped waiting before the operation's outcome was known. */
+export class Interrupted extends Error {}
