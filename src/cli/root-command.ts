@@ -121,6 +121,6 @@ async function withProjectNames(advice: string, words: readonly string[]): Promi
 }
 
 async function stackOfFolder(): Promise<string | undefined> {
-  const { projectStack } = await import("../operations/project/open-project.ts");
+  const { projectStack } = await import("./project/open-project.ts");
   return await projectStack().catch(() => undefined);
 }

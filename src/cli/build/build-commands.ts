@@ -1,18 +1,13 @@
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { Command } from "commander";
+import { readBounded, readFlagBytes } from "../../base/flag-file.ts";
 import { formatBytes } from "../../base/size.ts";
-import {
-  type BuildOptions,
-  buildHeaders,
-  buildQuery,
-  namedContexts,
-} from "../../operations/build/build-call.ts";
 import { findDockerfile } from "../../operations/build/context-files.ts";
 import { sendBuild } from "../../operations/build/send-build.ts";
 import { invalid } from "../../project/values/values.ts";
-import { readBounded, readFlagBytes } from "../input/flag-file.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
+import { type BuildOptions, buildHeaders, buildQuery, namedContexts } from "./build-flags.ts";
 
 /** Adds `skep build` and `skep builder prune`. */
 export function addBuildCommands(program: Command, open: OpenSession): void {

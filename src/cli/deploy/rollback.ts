@@ -1,7 +1,6 @@
 import { type Command, Option } from "commander";
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import { isReleaseInProgress } from "../../api/wire/release.ts";
-import { resolveStackName, withProjectFlags } from "../../operations/project/open-project.ts";
 import {
   awaitRelease,
   hasMigration,
@@ -23,6 +22,7 @@ import { cancelRelease, listReleases } from "../../operations/stacks/release-cal
 import { readValuesIfAllowed } from "../../operations/stacks/stored-values.ts";
 import { warnOfObsoleteTasks } from "../../operations/wait/unconfirmed-stops.ts";
 import { invalid } from "../../project/values/values.ts";
+import { resolveStackName, withProjectFlags } from "../project/open-project.ts";
 import { defaultStackHelp } from "../project/stack-and-services.ts";
 import type { OpenSession, Session } from "../session.ts";
 import { diffSession } from "./diff-json.ts";

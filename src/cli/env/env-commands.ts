@@ -3,11 +3,6 @@ import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { byText } from "../../base/lists.ts";
 import {
-  type ProjectFlags,
-  projectStack,
-  withProjectFlags,
-} from "../../operations/project/open-project.ts";
-import {
   parseWaitTimeout,
   retryIfStackChanged,
   withReleaseFlags,
@@ -29,6 +24,7 @@ import { removedNames, storedNames } from "../../project/variables/stored-files.
 import { diffSession } from "../deploy/diff-json.ts";
 import { confirm } from "../input/confirm.ts";
 import { suggestNames } from "../project/name-suggestions.ts";
+import { type ProjectFlags, projectStack, withProjectFlags } from "../project/open-project.ts";
 import { collect, type ListingFlags, type OpenSession, type Session } from "../session.ts";
 import { formatHelp } from "../text/list.ts";
 import { readVariableArguments } from "./parse-values.ts";

@@ -4,7 +4,7 @@ import { isClientSetting, variableProblem } from "../../api/syntax/variables/lim
 import type { ValuesJson } from "../../api/wire/variables.ts";
 import { decodeText, utf16Text } from "../../base/decode-text.ts";
 import { invalidArgument } from "../../base/errors.ts";
-import { readBounded } from "../input/flag-file.ts";
+import { readBounded } from "../../base/flag-file.ts";
 import { readHiddenLine, type SecretInput } from "../input/read-secret.ts";
 
 const reportedProblemsMax = 20;

@@ -2,10 +2,10 @@ import { createReadStream } from "node:fs";
 import { json } from "node:stream/consumers";
 import type { Command } from "commander";
 import { invalidArgument } from "../../base/errors.ts";
+import { checkFlagFile } from "../../base/flag-file.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { checkPlatformFlag, splitReference } from "../../project/values/image-names.ts";
 import { invalid } from "../../project/values/values.ts";
-import { checkFlagFile } from "../input/flag-file.ts";
 import { followProgress, tarHeaders } from "../output/image-progress.ts";
 import { collect, type OpenSession } from "../session.ts";
 

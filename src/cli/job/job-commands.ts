@@ -5,12 +5,12 @@ import {
   withChangeGuardFlags,
 } from "../../operations/guard/choose-action.ts";
 import { guardedWrite } from "../../operations/guard/guarded-writes.ts";
-import { type ProjectFlags, projectStack } from "../../operations/project/open-project.ts";
 import { warnIfUnknown } from "../../operations/stacks/object-names.ts";
 import { invalid } from "../../project/values/values.ts";
 import { type LineFlags, withLogFlags } from "../logs/print-lines.ts";
 import { addInspect } from "../output/inspect.ts";
 import { parseLogFilter } from "../output/log-filter.ts";
+import { type ProjectFlags, projectStack } from "../project/open-project.ts";
 import { acceptShortNames, choosesProject } from "../project/short-names.ts";
 import {
   collect,

@@ -1,9 +1,9 @@
 import type { Command } from "commander";
-import { type ProjectFlags, withProjectFlags } from "../../operations/project/open-project.ts";
 import { listReleases } from "../../operations/stacks/release-calls.ts";
 import { listStackServices } from "../../operations/stacks/stack-state.ts";
 import { scopedName, serviceNameOf } from "../../project/names.ts";
 import { parseLogFilter } from "../output/log-filter.ts";
+import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { namesInStack, stackAndServices } from "../project/stack-and-services.ts";
 import type { OpenSession, Session } from "../session.ts";
 import { type LogTarget, mergedLines } from "./merged-lines.ts";

@@ -6,7 +6,6 @@ import {
   loadProjectOffline,
   type UpFlags,
 } from "../../operations/project/load-project.ts";
-import type { Project } from "../../operations/project/open-project.ts";
 import { checkoutOf } from "../../operations/project/read-variables.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
@@ -14,6 +13,7 @@ import { noContext } from "../../project/semantics/draft.ts";
 import { readInputs } from "../../project/variables/read-inputs.ts";
 import { storedNames } from "../../project/variables/stored-files.ts";
 import type { OpenSession } from "../session.ts";
+import type { Project } from "./open-project.ts";
 
 /** If the cluster does not respond in time, only the local files are used. */
 const requestTimeoutMs = 10_000;

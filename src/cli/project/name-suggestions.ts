@@ -2,7 +2,6 @@ import type { Command } from "commander";
 import { isClusterError } from "../../base/errors.ts";
 import { hasStatus, isNotFound } from "../../client/routes/api-error.ts";
 import { similarNames } from "../../client/text/similar-names.ts";
-import { type ProjectFlags, projectStack } from "../../operations/project/open-project.ts";
 import {
   type ObjectKind,
   objectNames,
@@ -10,6 +9,7 @@ import {
 } from "../../operations/stacks/object-names.ts";
 import { serviceNameOf } from "../../project/names.ts";
 import type { OpenSession, Session } from "../session.ts";
+import { type ProjectFlags, projectStack } from "./open-project.ts";
 import { serviceStacks } from "./short-names.ts";
 
 /** A name on the command line, with the kinds of object that it may refer to. */

@@ -2,14 +2,10 @@ import type { Command } from "commander";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { failedPrecondition } from "../../base/errors.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
-import {
-  type ProjectFlags,
-  projectStack,
-  withProjectFlags,
-} from "../../operations/project/open-project.ts";
 import { listVolumes } from "../../operations/stacks/volume-calls.ts";
 import { scopedName, serviceNameOf } from "../../project/names.ts";
 import { formatUserError, type OpenSession, type Session } from "../session.ts";
+import { type ProjectFlags, projectStack, withProjectFlags } from "./open-project.ts";
 
 /** The project against which short names are resolved: in stack "shop", "web" means "shop_web". */
 export interface Scope {

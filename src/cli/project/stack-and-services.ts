@@ -1,13 +1,9 @@
 import { ClusterError } from "../../base/errors.ts";
 import { byText } from "../../base/lists.ts";
-import {
-  type ProjectFlags,
-  projectStack,
-  resolveStackName,
-} from "../../operations/project/open-project.ts";
 import { listReleases } from "../../operations/stacks/release-calls.ts";
 import { scopedName, serviceNameOf } from "../../project/names.ts";
 import type { Session } from "../session.ts";
+import { type ProjectFlags, projectStack, resolveStackName } from "./open-project.ts";
 import {
   ambiguousName,
   choosesProject,

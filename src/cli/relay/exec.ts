@@ -3,11 +3,11 @@ import { addAbortSignal } from "node:stream";
 import { type Command, Option } from "commander";
 import type { ApiClient, CommandStreams } from "../../client/connection/client.ts";
 import type { Ref } from "../../client/routes/api.ts";
-import type { ProjectFlags } from "../../operations/project/open-project.ts";
 import { Interrupted } from "../../operations/session.ts";
 import { invalid } from "../../project/values/values.ts";
 import { hasUnreadInput } from "../input/unread-input.ts";
 import { frames } from "../output/logs.ts";
+import type { ProjectFlags } from "../project/open-project.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
 
 const notFoundExitCode = 127;

@@ -4,9 +4,9 @@ import { routesAt } from "../../api/syntax/routes/routes-at.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
-import type { ProjectFlags } from "../../operations/project/open-project.ts";
 import { type LineFlags, printLines, withLogFlags } from "../logs/print-lines.ts";
 import { copyLogs } from "../output/logs.ts";
+import type { ProjectFlags } from "../project/open-project.ts";
 import { fullServiceNames, withScopeFlags } from "../project/short-names.ts";
 import type { OpenSession, Session } from "../session.ts";
 

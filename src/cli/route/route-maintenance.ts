@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { readPage } from "../../api/syntax/routes/route-files.ts";
+import { readFlagBytes } from "../../base/flag-file.ts";
 import { awaitRoutes } from "../../operations/wait/await-outcome.ts";
-import { readFlagBytes } from "../input/flag-file.ts";
 import { collect, type OpenSession } from "../session.ts";
 
 /** Adds `skep route maintenance on` and `off`. */

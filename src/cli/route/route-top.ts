@@ -1,9 +1,9 @@
 import type { Command } from "commander";
 import { topLimits } from "../../api/syntax/routes/top-limits.ts";
-import { type ProjectFlags, withProjectFlags } from "../../operations/project/open-project.ts";
 import { invalid } from "../../project/values/values.ts";
 import { timeSeconds } from "../input/times.ts";
 import { routeTopText } from "../output/route-top.ts";
+import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { fullServiceNames } from "../project/short-names.ts";
 import type { OpenSession } from "../session.ts";
 

@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { checkFlagFile, readBounded, readFlagBytes } from "../../base/flag-file.ts";
 import { formatAge, parseTime } from "../../client/text/units.ts";
 import {
   type ChangeGuardFlags,
@@ -6,7 +7,6 @@ import {
 } from "../../operations/guard/choose-action.ts";
 import { guardedWrite } from "../../operations/guard/guarded-writes.ts";
 import { invalid, parseLabels } from "../../project/values/values.ts";
-import { checkFlagFile, readBounded, readFlagBytes } from "../input/flag-file.ts";
 import { readHiddenLine, type SecretInput } from "../input/read-secret.ts";
 import { addInspect } from "../output/inspect.ts";
 import {

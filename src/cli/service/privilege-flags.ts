@@ -8,6 +8,7 @@ import {
 } from "../../api/syntax/privileges/device-requests.ts";
 import type { ContainerSpecJson } from "../../api/wire/service.ts";
 import { defined } from "../../base/defined.ts";
+import { readFlagFile } from "../../base/flag-file.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
 import { requireSkepd } from "../../client/connection/require-skepd.ts";
 import { changedList } from "../../project/values/lists.ts";
@@ -20,7 +21,6 @@ import {
   securitySyntax,
 } from "../../project/values/security-options.ts";
 import { invalid, parseBytes, parseChoice } from "../../project/values/values.ts";
-import { readFlagFile } from "../input/flag-file.ts";
 import type { FlagRow, ListFlags } from "./list-flags.ts";
 
 /** The parsed flags, with those of the lists `--device` and `--security-opt`. */

@@ -2,6 +2,7 @@ import { routesLabel } from "../../api/syntax/service-labels.ts";
 import { resolveHeader } from "../../api/wire/resolve-header.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { defined } from "../../base/defined.ts";
+import { readFlagFile } from "../../base/flag-file.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import type { RequestExtras } from "../../client/routes/caller.ts";
 import { guardedWrite, guardShutdown } from "../../operations/guard/guarded-writes.ts";
@@ -16,7 +17,6 @@ import {
   waitForAddedReplicas,
 } from "../../operations/wait/wait-for-replicas.ts";
 import { invalid, parseCount } from "../../project/values/values.ts";
-import { readFlagFile } from "../input/flag-file.ts";
 import { withClientValue } from "../input/items.ts";
 import type { Session } from "../session.ts";
 import { forEachName } from "../session.ts";

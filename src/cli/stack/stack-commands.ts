@@ -15,12 +15,6 @@ import { makePlan } from "../../operations/plan/make-plan.ts";
 import { reportUncheckedImages } from "../../operations/plan/unchecked-images.ts";
 import { type UpFlags, withUpFlags } from "../../operations/project/load-project.ts";
 import {
-  openProject,
-  type ProjectFlags,
-  resolveStackName,
-  withProjectFlags,
-} from "../../operations/project/open-project.ts";
-import {
   type ComposeFiles,
   readComposeFiles,
   readModel,
@@ -51,6 +45,12 @@ import { jsonOption } from "../output/json-option.ts";
 import { keptFileLines } from "../output/kept-files.ts";
 import { redactDiff, type ValueFlags, withValueFlag } from "../output/redact-values.ts";
 import { type DisplayConfig, loadDisplayConfig } from "../project/display-config.ts";
+import {
+  openProject,
+  type ProjectFlags,
+  resolveStackName,
+  withProjectFlags,
+} from "../project/open-project.ts";
 import { choosesProject } from "../project/short-names.ts";
 import { defaultStackHelp, stackAndReleases } from "../project/stack-and-services.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";

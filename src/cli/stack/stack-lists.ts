@@ -3,16 +3,12 @@ import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { ExpiryJson } from "../../api/wire/expiry.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { ClusterError } from "../../base/errors.ts";
-import {
-  type ProjectFlags,
-  resolveStackName,
-  withProjectFlags,
-} from "../../operations/project/open-project.ts";
 import { listExpiries } from "../../operations/stacks/expiries.ts";
 import { checkStackName } from "../../project/names.ts";
 import { invalid, splitPair } from "../../project/values/values.ts";
 import { printTasks, type TaskListOptions } from "../output/tasks.ts";
 import { suggestNames } from "../project/name-suggestions.ts";
+import { type ProjectFlags, resolveStackName, withProjectFlags } from "../project/open-project.ts";
 import { fullServiceNames } from "../project/short-names.ts";
 import { defaultStackHelp } from "../project/stack-and-services.ts";
 import { printServices } from "../service/service-commands.ts";

@@ -2,7 +2,6 @@ import type { Command } from "commander";
 import { isReleaseInProgress } from "../../api/wire/release.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { escapeControlInLines } from "../../client/text/escape-control.ts";
-import { type ProjectFlags, withProjectFlags } from "../../operations/project/open-project.ts";
 import { followRelease } from "../../operations/releases/follow-release.ts";
 import {
   historyColumns,
@@ -23,6 +22,7 @@ import { invalid } from "../../project/values/values.ts";
 import type { DiffSession } from "../deploy/diff-json.ts";
 import { addRollback, parseReleaseNumber } from "../deploy/rollback.ts";
 import { redactDiff, type ValueFlags, withValueFlag } from "../output/redact-values.ts";
+import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { defaultStackHelp, stackAndReleases } from "../project/stack-and-services.ts";
 import { type OpenSession, printList, type Session } from "../session.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";

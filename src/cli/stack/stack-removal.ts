@@ -4,11 +4,6 @@ import { invalidArgument } from "../../base/errors.ts";
 import { hasReason, ignoring } from "../../client/routes/api-error.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
 import { pause } from "../../operations/pause.ts";
-import {
-  type ProjectFlags,
-  resolveStackName,
-  withProjectFlags,
-} from "../../operations/project/open-project.ts";
 import { retryFor } from "../../operations/retry-request.ts";
 import { listExpiries, removeStackAndVolumes } from "../../operations/stacks/expiries.ts";
 import { removeReleases } from "../../operations/stacks/release-calls.ts";
@@ -24,6 +19,7 @@ import {
 import { checkAllExist } from "../input/check-all-exist.ts";
 import { confirm } from "../input/confirm.ts";
 import { suggestNames } from "../project/name-suggestions.ts";
+import { type ProjectFlags, resolveStackName, withProjectFlags } from "../project/open-project.ts";
 import { filterQuery, formatUserError, type OpenSession, type Session } from "../session.ts";
 
 const pollMs = 300;

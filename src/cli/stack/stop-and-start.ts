@@ -10,7 +10,6 @@ import {
 } from "../../operations/guard/choose-action.ts";
 import { guardShutdown } from "../../operations/guard/guarded-writes.ts";
 import { pause } from "../../operations/pause.ts";
-import { type ProjectFlags, withProjectFlags } from "../../operations/project/open-project.ts";
 import {
   defaultTimeout,
   gracePeriodsOf,
@@ -36,6 +35,7 @@ import {
 import { serviceNameOf } from "../../project/names.ts";
 import { startOutcome } from "../deploy/start-outcome.ts";
 import { Progress } from "../output/progress.ts";
+import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { namesInStack, stackAndServices } from "../project/stack-and-services.ts";
 import { filterQuery, type OpenSession, type Session } from "../session.ts";
 

@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import { backupKeyHeader } from "../../api/wire/swarm-backup.ts";
 import { removeDurably, writeFileAtomic } from "../../base/atomic-file.ts";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
-import { checkFlagFile } from "../input/flag-file.ts";
+import { checkFlagFile } from "../../base/flag-file.ts";
 import type { OpenSession, Session } from "../session.ts";
 
 interface BackupOptions {

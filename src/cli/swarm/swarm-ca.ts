@@ -3,9 +3,9 @@ import type { Command } from "commander";
 import type { NodeJson } from "../../api/wire/node.ts";
 import type { ExternalCaJson, SwarmJson, SwarmSpecJson } from "../../api/wire/swarm.ts";
 import { cleanPem } from "../../base/decode-text.ts";
+import { readFlagFile } from "../../base/flag-file.ts";
 import { pause } from "../../operations/pause.ts";
 import { invalid, parseDuration, parseEntries } from "../../project/values/values.ts";
-import { readFlagFile } from "../input/flag-file.ts";
 import { collect, type OpenSession, type Session, type WaitFlags } from "../session.ts";
 import { updateSwarm } from "./swarm-settings.ts";
 

@@ -6,9 +6,9 @@ import {
 } from "../../api/syntax/log-collector.ts";
 import type { Labels } from "../../api/syntax/service-labels.ts";
 import { invalidArgument } from "../../base/errors.ts";
+import { readFlagFile } from "../../base/flag-file.ts";
 import { requireSkepd } from "../../client/connection/require-skepd.ts";
 import { invalid } from "../../project/values/values.ts";
-import { readFlagFile } from "../input/flag-file.ts";
 import type { Session } from "../session.ts";
 
 export interface CollectorFlags {

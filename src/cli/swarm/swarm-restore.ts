@@ -7,11 +7,11 @@ import type {
 } from "../../api/wire/swarm-repository.ts";
 import { decodeLeniently } from "../../base/decode-text.ts";
 import { invalidArgument } from "../../base/errors.ts";
+import { checkFlagFile, readFlagBytes } from "../../base/flag-file.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
 import { formatTable } from "../../client/text/table.ts";
 import { shortBackupId } from "../../client/text/units.ts";
 import { invalid } from "../../project/values/values.ts";
-import { checkFlagFile, readFlagBytes } from "../input/flag-file.ts";
 import { readSecret } from "../input/read-secret.ts";
 import type { OpenSession, Session } from "../session.ts";
 import { printEvenIfIncomplete } from "../volume/incomplete-listing.ts";

@@ -1,11 +1,11 @@
 import type { Command } from "commander";
 import type { TimelineJson } from "../../api/wire/history.ts";
 import { isNotFound } from "../../client/routes/api-error.ts";
-import { projectStack } from "../../operations/project/open-project.ts";
 import { serviceNameOf } from "../../project/names.ts";
 import { timeExamples, timeRange } from "../input/times.ts";
 import { jsonOption } from "../output/json-option.ts";
 import { timelineText } from "../output/timeline.ts";
+import { projectStack } from "../project/open-project.ts";
 import { fullServiceNames } from "../project/short-names.ts";
 import type { OpenSession } from "../session.ts";
 

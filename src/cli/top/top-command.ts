@@ -1,16 +1,12 @@
 import type { Command } from "commander";
 import { invalidArgument } from "../../base/errors.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
-import {
-  type ProjectFlags,
-  projectStack,
-  withProjectFlags,
-} from "../../operations/project/open-project.ts";
 import { warnIfUnknown } from "../../operations/stacks/object-names.ts";
 import { listServicesWithStatus } from "../../operations/stacks/stack-state.ts";
 import { invalid, parseChoice, splitPair } from "../../project/values/values.ts";
 import { timeExamples } from "../input/times.ts";
 import { suggestNames } from "../project/name-suggestions.ts";
+import { type ProjectFlags, projectStack, withProjectFlags } from "../project/open-project.ts";
 import { choosesProject, fullServiceNames } from "../project/short-names.ts";
 import { collect, type OpenSession, printList } from "../session.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";

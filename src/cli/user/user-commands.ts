@@ -4,6 +4,7 @@ import { parseRights } from "../../api/syntax/users/rights.ts";
 import type { LoginJson, UsersJson } from "../../api/wire/user.ts";
 import { decodeLeniently } from "../../base/decode-text.ts";
 import { invalidArgument } from "../../base/errors.ts";
+import { readBounded, readFlagBytes } from "../../base/flag-file.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import {
   type ChangeGuardFlags,
@@ -14,7 +15,6 @@ import { pause } from "../../operations/pause.ts";
 import { withRetry } from "../../operations/retry-request.ts";
 import { invalid } from "../../project/values/values.ts";
 import { checkUserName } from "../access/user-name.ts";
-import { readBounded, readFlagBytes } from "../input/flag-file.ts";
 import {
   collect,
   forEachName,

@@ -6,8 +6,8 @@ import type {
 } from "../../api/wire/console-stack.ts";
 import { decodeText } from "../../base/decode-text.ts";
 import { errorMessage, invalidArgument } from "../../base/errors.ts";
+import { checkFileSize } from "../../base/flag-file.ts";
 import { field } from "../../base/json-field.ts";
-import { checkFileSize } from "../../cli/input/flag-file.ts";
 import type { Session } from "../../cli/session.ts";
 import { convertProjectMounts } from "../../operations/plan/place-folders.ts";
 import { type Disk, emptyScan } from "../../project/folders/disk.ts";

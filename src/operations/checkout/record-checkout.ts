@@ -4,11 +4,11 @@ import type {
   PrivateContentJson,
   ProjectPlaceJson,
 } from "../../api/wire/release.ts";
+import type { Project } from "../../cli/project/open-project.ts";
 import { senderOfVersion } from "../../project/checkout/checkout.ts";
 import { type RunningStack, secondStackFindings } from "../../project/plan/check-project.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import { lineageOf } from "../project/git-commit.ts";
-import type { Project } from "../project/open-project.ts";
 import { type OperationSession, warning } from "../session.ts";
 import { listExpiries } from "../stacks/expiries.ts";
 import type { CheckoutDeploy } from "./open-checkout.ts";

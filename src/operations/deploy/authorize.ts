@@ -2,6 +2,7 @@ import { imageLabel } from "../../api/syntax/stack-label.ts";
 import { covers } from "../../api/syntax/users/rights.ts";
 import { deployerKeyMark } from "../../api/wire/build.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
+import type { Project } from "../../cli/project/open-project.ts";
 import type { Session } from "../../cli/session.ts";
 import { hasStatus, ignoring } from "../../client/routes/api-error.ts";
 import type { RunningStack } from "../../project/plan/check-project.ts";
@@ -14,7 +15,6 @@ import { fileRequests, networkRequests } from "../../project/specs/stack-objects
 import { makePlan } from "../plan/make-plan.ts";
 import { withholdPrivileges } from "../plan/withhold.ts";
 import { loadProjectOffline, type UpFlags } from "../project/load-project.ts";
-import type { Project } from "../project/open-project.ts";
 import { withRetry } from "../retry-request.ts";
 import { type BuildFlags, type BuildOptions, buildImages, buildQueryOf } from "./build-images.ts";
 

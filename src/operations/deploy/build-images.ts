@@ -4,7 +4,8 @@ import { sentDockerfile } from "../../api/wire/build.ts";
 import { imageContextPrefix } from "../../api/wire/build-session.ts";
 import { forEachLimited } from "../../base/async/for-each-limited.ts";
 import { errorMessage, invalidArgument } from "../../base/errors.ts";
-import { readFlagBytes } from "../../cli/input/flag-file.ts";
+import { readFlagBytes } from "../../base/flag-file.ts";
+import { secretsHeaders } from "../../cli/build/build-flags.ts";
 import { baseNames, buildsImage, inRounds } from "../../project/plan/build-order.ts";
 import {
   baseServiceOf,
@@ -14,7 +15,6 @@ import {
 } from "../../project/plan/plan-builds.ts";
 import type { BuiltImage, BuiltStack } from "../../project/plan/resolve-images.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
-import { secretsHeaders } from "../build/build-call.ts";
 import { findDockerfile } from "../build/context-files.ts";
 import { type BuildCall, sendBuild } from "../build/send-build.ts";
 import { buildAsClone } from "../checkout/build-as-clone.ts";

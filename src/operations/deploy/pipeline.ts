@@ -7,6 +7,7 @@ import { normalizeArchitecture } from "../../base/architectures.ts";
 import { inGoUnits } from "../../base/duration.ts";
 import type { DiffSession } from "../../cli/deploy/diff-json.ts";
 import { keptFileLines } from "../../cli/output/kept-files.ts";
+import { openProject, type Project, type ProjectFlags } from "../../cli/project/open-project.ts";
 import type { Session } from "../../cli/session.ts";
 import { privateContents } from "../../project/checkout/private-contents.ts";
 import { pruneModeOf } from "../../project/load/locate-project.ts";
@@ -40,7 +41,6 @@ import { makePlan, readLogins } from "../plan/make-plan.ts";
 import { convertProjectMounts } from "../plan/place-folders.ts";
 import { gitCommitOf, identifyProjectFolder } from "../project/git-commit.ts";
 import { loadProject, type UpFlags } from "../project/load-project.ts";
-import { openProject, type Project, type ProjectFlags } from "../project/open-project.ts";
 import {
   parseWaitTimeout,
   type ReleaseFlags,

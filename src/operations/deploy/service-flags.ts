@@ -1,12 +1,12 @@
 import type { ReleaseRequestJson } from "../../api/wire/release.ts";
 import { invalidArgument } from "../../base/errors.ts";
+import { parseBuildArgs } from "../../cli/build/build-flags.ts";
 import { scopedName } from "../../project/names.ts";
 import type { BuildOverrides } from "../../project/plan/build-flags.ts";
 import { imageNameOf } from "../../project/plan/plan-builds.ts";
 import type { BuiltStack } from "../../project/plan/resolve-images.ts";
 import type { StackService } from "../../project/schema/stack-model.ts";
 import type { BuildOutcome } from "../../project/variables/recorded/build-records.ts";
-import { parseBuildArgs } from "../build/build-call.ts";
 
 /** The flags of a deploy that apply to the services that it names, and not to their dependencies. */
 export interface TargetFlags {

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Command } from "commander";
 import { type InputsJson, noImports, type ValuesJson } from "../../api/wire/variables.ts";
+import type { Project } from "../../cli/project/open-project.ts";
 import { collect } from "../../cli/session.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
@@ -23,7 +24,6 @@ import { secretValues } from "../../project/variables/stored-files.ts";
 import type { OperationSession } from "../session.ts";
 import { listStackServices } from "../stacks/stack-state.ts";
 import { missingFileFallback } from "./missing-files.ts";
-import type { Project } from "./open-project.ts";
 import { openPreview, type Preview, type PreviewFlags } from "./preview.ts";
 import { readModel } from "./read-files.ts";
 import { checkoutOf, readDeployValues } from "./read-variables.ts";

@@ -2,13 +2,13 @@ import { existsSync } from "node:fs";
 import { basename, relative, resolve } from "node:path";
 import { readLifetimeMs } from "../../api/syntax/lifetime.ts";
 import type { StackValuesJson } from "../../api/wire/variables.ts";
+import type { Project } from "../../cli/project/open-project.ts";
 import { isBuildOutput, isToolLeftover } from "../../project/checkout/generated-files.ts";
 import { findGitRoot, loadGitIgnored } from "../../project/checkout/git-ignored.ts";
 import { parentsOf } from "../../project/checkout/merge-entries.ts";
 import { isBelow, isWithin, projectRelativePath } from "../../project/schema/project-paths.ts";
 import { invalid } from "../../project/values/values.ts";
 import { type OperationSession, warning } from "../session.ts";
-import type { Project } from "./open-project.ts";
 
 /** The maximum number of warnings about withheld files. */
 const warningsMax = 20;

@@ -2,7 +2,7 @@ import { readFileSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { decodeText } from "../../base/decode-text.ts";
 import { invalidArgument } from "../../base/errors.ts";
-import { checkFileSize, readBounded, readFlagFile } from "../../cli/input/flag-file.ts";
+import { checkFileSize, readBounded, readFlagFile } from "../../base/flag-file.ts";
 import type { ComposeSource, Files } from "../../project/load/load.ts";
 import { problemLine } from "../../project/problems.ts";
 import type { Purpose } from "../../project/schema/check-project.ts";

@@ -1,6 +1,7 @@
 import { normalize, relative, resolve } from "node:path";
+import { readBounded, readFlagBytes } from "../../base/flag-file.ts";
 import { checkEnvFile } from "../../cli/env/parse-values.ts";
-import { readBounded, readFlagBytes } from "../../cli/input/flag-file.ts";
+import { openProject, type ProjectFlags } from "../../cli/project/open-project.ts";
 import { noContext } from "../../project/semantics/draft.ts";
 import { invalid } from "../../project/values/values.ts";
 import type { EnvCommand } from "../../project/variables/edit-stored.ts";
@@ -8,7 +9,6 @@ import { isEnvFile, valuesIn } from "../../project/variables/env-texts.ts";
 import { type FileRole, roleOf } from "../../project/variables/import-role.ts";
 import { readInputs } from "../../project/variables/read-inputs.ts";
 import { importedFile } from "../../project/variables/stored-files.ts";
-import { openProject, type ProjectFlags } from "../project/open-project.ts";
 import { checkoutOf } from "../project/read-variables.ts";
 import { type OperationSession, warning } from "../session.ts";
 import type { EnvTarget } from "./apply-change.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { stackNameOf } from "../../../src/operations/project/open-project.ts";
+import { stackNameOf } from "../../../src/cli/project/open-project.ts";
 import { planBuilds } from "../../../src/project/plan/plan-builds.ts";
 import { problemLine } from "../../../src/project/problems.ts";
 import { readStack } from "../../../src/project/semantics/read-stack.ts";

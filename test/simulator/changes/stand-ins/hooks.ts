@@ -4,11 +4,11 @@ import { replacing } from "../../data/stand-ins/hooks.ts";
 /** The product's modules that would take real time, by the ends of their names. */
 const standIns = {
   "node:fs/promises": "../../data/stand-ins/files.js",
-  "/src/cli/pause.js": "../../data/stand-ins/pause.js",
-  "/src/cli/build/send-build.js": "./builder.js",
-  "/src/cli/dashboard/session-of.js": "./session-of.js",
+  "/src/operations/pause.js": "../../data/stand-ins/pause.js",
+  "/src/operations/build/send-build.js": "./builder.js",
+  "/src/console/server/session-of.js": "./session-of.js",
   "/src/cli/relay/attach-run.js": "./attach-run.js",
-  "/src/cli/project/git-commit.js": "./git.js",
+  "/src/operations/project/git-commit.js": "./git.js",
   "/src/project/checkout/git-ignored.js": "./git.js",
 };
 

@@ -1,5 +1,5 @@
 import { buildSecretsHeader, secretIdPattern, sentDockerfile } from "../../api/wire/build.ts";
-import { checkFileSize, readFlagBytes } from "../../cli/input/flag-file.ts";
+import { checkFileSize, readFlagBytes } from "../../base/flag-file.ts";
 import { allCredentialsHeaders } from "../../client/connection/registry-auth.ts";
 import { invalid, parseBytes, parseEntries, parseLabels } from "../../project/values/values.ts";
 

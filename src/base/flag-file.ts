@@ -1,8 +1,8 @@
 import { createReadStream } from "node:fs";
 import { access, constants, stat } from "node:fs/promises";
 import { dirname } from "node:path";
-import { decodeText } from "../../base/decode-text.ts";
-import { ClusterError, errorMessage, invalidArgument } from "../../base/errors.ts";
+import { decodeText } from "./decode-text.ts";
+import { ClusterError, errorMessage, invalidArgument } from "./errors.ts";
 
 /**
  * Size limit of text files that flags name. Such files are far smaller, so a larger one was probably named by mistake.

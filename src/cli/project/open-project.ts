@@ -4,15 +4,19 @@ import type { Command } from "commander";
 import type { Variables } from "../../api/syntax/variables/substitute.ts";
 import { decodeText } from "../../base/decode-text.ts";
 import { invalidArgument } from "../../base/errors.ts";
-import { checkFileSize, textBytesMax } from "../../cli/input/flag-file.ts";
-import { collect } from "../../cli/session.ts";
+import { checkFileSize, textBytesMax } from "../../base/flag-file.ts";
+import {
+  type ComposeFiles,
+  parseFiles,
+  readComposeFiles,
+} from "../../operations/project/read-files.ts";
 import {
   locateProject,
   type ProjectFlags,
   type ProjectLocation,
 } from "../../project/load/locate-project.ts";
 import { checkStackName } from "../../project/names.ts";
-import { type ComposeFiles, parseFiles, readComposeFiles } from "./read-files.ts";
+import { collect } from "../session.ts";
 
 export type { ProjectFlags };
 
