@@ -1,3 +1,4 @@
+import { isatty } from "node:tty";
 import { CommanderError } from "commander";
 import { ApiClient } from "../client/connection/client.ts";
 import type { Endpoint } from "../client/connection/endpoint.ts";
@@ -87,5 +88,11 @@ function openSession(endpoint: Endpoint, interrupted: AbortSignal): Session {
       unfinishedNote = note;
     },
     now: () => Date.now(),
+    ...(isatty(0) &&
+      isatty(2) && {
+        confirm: async (question) => (await import("./input/confirm.ts")).confirm(question, {}),
+        choose: async (question, words) =>
+          (await import("./input/confirm.ts")).choose(question, words),
+      }),
   };
 }

@@ -1,10 +1,15 @@
 import type { Masks } from "../api/syntax/variables/mask.ts";
+import type { GuardFindingJson } from "../api/wire/guard.ts";
 import type { ApiClient } from "../client/connection/client.ts";
 
 /** A sentence for the user. A notice reports something that was expected. */
 export interface Message {
   readonly kind: "warning" | "notice";
   readonly text: string;
+  /** The change guard's findings that the sentence is about. */
+  readonly findings?: readonly GuardFindingJson[];
+  /** Set in a dry run if the change would be refused for those findings. */
+  readonly needsAnswer?: boolean;
 }
 
 /** What the CLI or the console gives to an operation. `Event` is what the operation reports besides messages. */
@@ -16,6 +21,8 @@ export interface OperationSession<Event = never> {
   readonly emit: (event: Message | Event) => void;
   /** Asks the user, and throws CANCELLED unless they agree. Absent if nobody can be asked. */
   readonly confirm?: ((question: string) => Promise<void>) | undefined;
+  /** Like `confirm`, for a choice between `words`. */
+  readonly choose?: ((question: string, words: readonly string[]) => Promise<string>) | undefined;
   /** Registers stored values that the operation has read, and that no output may show from now on. */
   readonly hide?: (values: readonly string[]) => void;
   /** The masks for those values. Messages get `message` anyway, so pass only a program's output through `data`. */

@@ -1,12 +1,10 @@
 import type { Command } from "commander";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
-import {
-  type ChangeGuardFlags,
-  withChangeGuardFlags,
-} from "../../operations/guard/choose-action.ts";
+import type { ChangeGuardFlags } from "../../operations/guard/choose-action.ts";
 import { guardedWrite } from "../../operations/guard/guarded-writes.ts";
 import { warnIfUnknown } from "../../operations/stacks/object-names.ts";
 import { invalid } from "../../project/values/values.ts";
+import { withChangeGuardFlags } from "../input/guard-flags.ts";
 import { type LineFlags, withLogFlags } from "../logs/print-lines.ts";
 import { addInspect } from "../output/inspect.ts";
 import { parseLogFilter } from "../output/log-filter.ts";

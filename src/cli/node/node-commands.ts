@@ -5,13 +5,11 @@ import type { NodeJson, NodeSpecJson } from "../../api/wire/node.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { capitalize } from "../../base/capitalize.ts";
 import { defined } from "../../base/defined.ts";
-import {
-  type ChangeGuardFlags,
-  withChangeGuardFlags,
-} from "../../operations/guard/choose-action.ts";
+import type { ChangeGuardFlags } from "../../operations/guard/choose-action.ts";
 import { guardDrain } from "../../operations/guard/guard-drain.ts";
 import { warnOfLocalData } from "../../operations/stacks/find-paths.ts";
 import { invalid, parseChoice, parseLabels } from "../../project/values/values.ts";
+import { withChangeGuardFlags } from "../input/guard-flags.ts";
 import { getNode, nodeRefOf } from "../input/node-ref.ts";
 import { addInspect, type InspectOptions } from "../output/inspect.ts";
 import { type NodeWithMetrics, prettyNode } from "../output/pretty-node.ts";

@@ -6,10 +6,7 @@ import type { TaskJson } from "../../api/wire/task.ts";
 import { requireSkepd } from "../../client/connection/require-skepd.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
-import {
-  type ChangeGuardFlags,
-  withChangeGuardFlags,
-} from "../../operations/guard/choose-action.ts";
+import type { ChangeGuardFlags } from "../../operations/guard/choose-action.ts";
 import { guardDrain } from "../../operations/guard/guard-drain.ts";
 import { pause } from "../../operations/pause.ts";
 import { withRetry } from "../../operations/retry-request.ts";
@@ -17,6 +14,7 @@ import { warnOfLocalData } from "../../operations/stacks/find-paths.ts";
 import { hasEnded } from "../../operations/wait/evaluate-service.ts";
 import { waitForRestarts } from "../../operations/wait/wait-for-restarts.ts";
 import { parseDuration } from "../../project/values/values.ts";
+import { withChangeGuardFlags } from "../input/guard-flags.ts";
 import { getNode } from "../input/node-ref.ts";
 import { Progress } from "../output/progress.ts";
 import { objectNames, taskLabel } from "../output/tasks.ts";

@@ -1,12 +1,10 @@
 import type { Command } from "commander";
 import { checkFlagFile, readBounded, readFlagBytes } from "../../base/flag-file.ts";
 import { formatAge, parseTime } from "../../client/text/units.ts";
-import {
-  type ChangeGuardFlags,
-  withChangeGuardFlags,
-} from "../../operations/guard/choose-action.ts";
+import type { ChangeGuardFlags } from "../../operations/guard/choose-action.ts";
 import { guardedWrite } from "../../operations/guard/guarded-writes.ts";
 import { invalid, parseLabels } from "../../project/values/values.ts";
+import { withChangeGuardFlags } from "../input/guard-flags.ts";
 import { readHiddenLine, type SecretInput } from "../input/read-secret.ts";
 import { addInspect } from "../output/inspect.ts";
 import {

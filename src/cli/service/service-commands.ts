@@ -1,8 +1,8 @@
 import type { Command } from "commander";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { shortId } from "../../client/text/units.ts";
-import { withChangeGuardFlags } from "../../operations/guard/choose-action.ts";
 import { formatPort } from "../../project/values/ports.ts";
+import { withChangeGuardFlags } from "../input/guard-flags.ts";
 import { nextRunLines, nextRunText } from "../job/run-texts.ts";
 import { withLogFlags } from "../logs/print-lines.ts";
 import { autoscaleLines } from "../output/autoscale.ts";

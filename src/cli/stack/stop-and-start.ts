@@ -4,10 +4,7 @@ import type { NodeJson } from "../../api/wire/node.ts";
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
-import {
-  type ChangeGuardFlags,
-  withChangeGuardFlags,
-} from "../../operations/guard/choose-action.ts";
+import type { ChangeGuardFlags } from "../../operations/guard/choose-action.ts";
 import { guardShutdown } from "../../operations/guard/guarded-writes.ts";
 import { pause } from "../../operations/pause.ts";
 import {
@@ -34,6 +31,7 @@ import {
 } from "../../operations/wait/unconfirmed-stops.ts";
 import { serviceNameOf } from "../../project/names.ts";
 import { startOutcome } from "../deploy/start-outcome.ts";
+import { withChangeGuardFlags } from "../input/guard-flags.ts";
 import { Progress } from "../output/progress.ts";
 import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { namesInStack, stackAndServices } from "../project/stack-and-services.ts";

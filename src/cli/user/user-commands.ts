@@ -6,15 +6,13 @@ import { decodeLeniently } from "../../base/decode-text.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import { readBounded, readFlagBytes } from "../../base/flag-file.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
-import {
-  type ChangeGuardFlags,
-  withChangeGuardFlags,
-} from "../../operations/guard/choose-action.ts";
+import type { ChangeGuardFlags } from "../../operations/guard/choose-action.ts";
 import { guardedWrite } from "../../operations/guard/guarded-writes.ts";
 import { pause } from "../../operations/pause.ts";
 import { withRetry } from "../../operations/retry-request.ts";
 import { invalid } from "../../project/values/values.ts";
 import { checkUserName } from "../access/user-name.ts";
+import { withChangeGuardFlags } from "../input/guard-flags.ts";
 import {
   collect,
   forEachName,

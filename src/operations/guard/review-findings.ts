@@ -1,11 +1,10 @@
 import { accepts, type GuardFindingKind, isHarmful } from "../../api/syntax/findings.ts";
 import type { GuardFindingJson } from "../../api/wire/guard.ts";
-import { confirm, mayAsk } from "../../cli/input/confirm.ts";
 import { acceptKey } from "../../project/schema/answers.ts";
 import type { OnUndo } from "../../project/schema/decode-objects.ts";
 import { flagsText } from "../../project/undo-checks/finding.ts";
-import { type OperationSession, warning } from "../session.ts";
-import { type ChangeGuardFlags, chooseAction, type GuardAction } from "./choose-action.ts";
+import { type Message, type OperationSession, warning } from "../session.ts";
+import { type ChangeGuardFlags, chooseAction, type GuardAction, mayAsk } from "./choose-action.ts";
 import { fetchOnUndoSetting } from "./deployed-setting.ts";
 
 const wordings = {
@@ -26,7 +25,27 @@ export interface ReviewOptions {
   readonly ignored?: readonly GuardFindingKind[];
 }
 
-/** Shows the change guard's findings before a change. Throws unless all of them are accepted. A dry run only warns. */
+/** The change was not made. Repeat it with the names of `findings` in `accept`. */
+export class GuardRefusal extends Error {
+  /** One for each finding, including those that need no answer. */
+  readonly messages: readonly Message[];
+
+  constructor(messages: readonly Message[], outcome: string, advice: string) {
+    super([...messages.map(({ text }) => text), `${outcome}; ${advice}`].join("\n"));
+    this.messages = messages;
+  }
+
+  /** The findings that need an answer. */
+  get findings(): GuardFindingJson[] {
+    return unansweredIn(this.messages);
+  }
+}
+
+export function unansweredIn(messages: readonly Message[]): GuardFindingJson[] {
+  return messages.flatMap(({ findings = [], needsAnswer }) => (needsAnswer ? findings : []));
+}
+
+/** Reports the findings before a change. Throws GuardRefusal unless all of them are accepted. A dry run only warns. */
 export async function reviewFindings(
   session: OperationSession,
   all: readonly GuardFindingJson[],
@@ -41,16 +60,19 @@ export async function reviewFindings(
   const actions = await chooseActions(session, open, flags, options);
   const refused = open.filter((finding) => actions.get(finding) === "refuse");
   const { question, outcome } = wordings[noun];
-  const messages = findings.map((finding) =>
-    actions.has(finding) ? findingMessage(finding) : finding.Text,
-  );
+  const messages = findings.map((finding) => ({
+    ...warning(actions.has(finding) ? findingMessage(finding) : finding.Text),
+    findings: [finding],
+    needsAnswer: refused.includes(finding),
+  }));
   if (refused.length > 0) {
     const advice = answerAdvice(refused, options.readsFiles ?? false);
-    if (!flags.dryRun) throw new Error([...messages, `${outcome}; ${advice}`].join("\n"));
-    messages.push(`the ${noun} would be refused for that; ${advice}`);
+    if (!flags.dryRun) throw new GuardRefusal(messages, outcome, advice);
+    const text = `the ${noun} would be refused for that; ${advice}`;
+    messages.push({ ...warning(text), findings: [], needsAnswer: true });
   }
-  for (const message of messages) session.emit(warning(message));
-  if (!flags.dryRun && [...actions.values()].includes("ask")) await confirm(question, flags);
+  for (const message of messages) session.emit(message);
+  if (!flags.dryRun && [...actions.values()].includes("ask")) await session.confirm?.(question);
 }
 
 export function findingMessage({ Text, Advice }: GuardFindingJson): string {
@@ -74,7 +96,10 @@ async function chooseActions(
     for (const finding of ofStack) {
       const severity = isHarmful(finding.Kind) ? "harm" : "notice";
       const effect = isAmong(requested, finding) ? "purpose" : severity;
-      actions.set(finding, chooseAction({ flags, setting, canAsk: mayAsk(flags), effect }));
+      actions.set(
+        finding,
+        chooseAction({ flags, setting, canAsk: mayAsk(session, flags), effect }),
+      );
     }
   }
   return actions;

@@ -8,6 +8,7 @@ import type {
 import { retry } from "../../base/async/retry.ts";
 import type { DiffSession } from "../../cli/deploy/diff-json.ts";
 import { mayAsk } from "../../cli/input/confirm.ts";
+import { withChangeGuardFlags } from "../../cli/input/guard-flags.ts";
 import { jsonOption } from "../../cli/output/json-option.ts";
 import { redactDiff, type ValueFlags, withValueFlag } from "../../cli/output/redact-values.ts";
 import type { Session, WaitFlags } from "../../cli/session.ts";
@@ -18,7 +19,7 @@ import type { StackPlan } from "../../project/plan/plan-stack.ts";
 import type { OnUndo } from "../../project/schema/decode-objects.ts";
 import { invalid, parseDuration } from "../../project/values/values.ts";
 import type { UndoGuard } from "../checkout/undo-guard.ts";
-import { type ChangeGuardFlags, withChangeGuardFlags } from "../guard/choose-action.ts";
+import type { ChangeGuardFlags } from "../guard/choose-action.ts";
 import { clientFindings } from "../guard/client-findings.ts";
 import { fetchOnUndoSetting } from "../guard/deployed-setting.ts";
 import { guardedWrite, onlyAccepting } from "../guard/guarded-writes.ts";
