@@ -1,9 +1,11 @@
 import type { Command } from "commander";
 import { errorMessage } from "../base/errors.ts";
 import { ApiError } from "../client/routes/api-error.ts";
+import { encodeFilters, type Filters } from "../client/routes/filters.ts";
 import { escapeControlInLines } from "../client/text/escape-control.ts";
-import { isMessage, type Message, type OperationSession } from "../operations/session.ts";
+import { type CommonEvent, isCommonEvent, type OperationSession } from "../operations/session.ts";
 import { invalid } from "../project/values/values.ts";
+import { printProgress } from "./output/progress.ts";
 import { type Column, formatHelp, formatList, isTemplate } from "./text/list.ts";
 
 /** The daemon connection and terminal of a running command. */
@@ -28,9 +30,13 @@ export interface Session extends OperationSession {
 }
 
 /** The `emit` of a Session. It uses `this`, so a copy of the session with another `print` or `warn` stays consistent. */
-export function printEmitted(this: Pick<Session, "print" | "warn">, { kind, text }: Message): void {
-  if (kind === "warning") this.warn(text);
-  else this.print(text);
+export function printEmitted(
+  this: Pick<Session, "print" | "warn" | "terminal" | "columns">,
+  event: CommonEvent,
+): void {
+  if (event.kind === "progress") printProgress(this, event);
+  else if (event.kind === "warning") this.warn(event.text);
+  else this.print(event.text);
 }
 
 /** The session for an operation whose own events `show` prints. */
@@ -40,7 +46,7 @@ export function showingEvents<Event extends { readonly kind: string }>(
 ): OperationSession<Event> {
   return {
     ...session,
-    emit: (event) => (isMessage(event) ? session.emit(event) : show(event)),
+    emit: (event) => (isCommonEvent(event) ? session.emit(event) : show(event)),
   };
 }
 
@@ -51,10 +57,7 @@ export type OpenSession = () => Session;
  * Encodes `--filter key=value` texts, and the filters in `more`, as the API's JSON. Undefined when there are none.
  * Throws INVALID_ARGUMENT.
  */
-export function filterQuery(
-  texts: readonly string[] = [],
-  more: Readonly<Record<string, readonly string[]>> = {},
-): string | undefined {
+export function filterQuery(texts: readonly string[] = [], more: Filters = {}): string | undefined {
   const filters = new Map(Object.entries(more));
   for (const text of texts) {
     const index = text.indexOf("=");
@@ -62,10 +65,7 @@ export function filterQuery(
     const [key, value] = [text.slice(0, index).trim(), text.slice(index + 1).trim()];
     filters.set(key, [...(filters.get(key) ?? []), value]);
   }
-  const setOf = (values: readonly string[]) =>
-    Object.fromEntries(values.map((value) => [value, true]));
-  const entries = [...filters].map(([key, values]) => [key, setOf(values)]);
-  return entries.length === 0 ? undefined : JSON.stringify(Object.fromEntries(entries));
+  return encodeFilters(Object.fromEntries(filters));
 }
 
 /** The flags of the commands that wait for their result and show progress. */

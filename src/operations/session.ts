@@ -12,13 +12,29 @@ export interface Message {
   readonly needsAnswer?: boolean;
 }
 
-/** What the CLI or the console gives to an operation. `Event` is what the operation reports besides messages. */
+/** The state of a wait, as a few lines. */
+export interface ProgressView {
+  readonly lines: readonly string[];
+  /** The same for output that cannot be redrawn, where each new line stays. */
+  readonly logLines: readonly string[];
+}
+
+/** A wait's new state, which replaces its `previous` one. `progressReporter` emits these. */
+export interface ProgressEvent extends ProgressView {
+  readonly kind: "progress";
+  readonly previous: ProgressView;
+}
+
+/** What every operation may emit. */
+export type CommonEvent = Message | ProgressEvent;
+
+/** What the CLI or the console gives to an operation. `Event` is what the operation reports besides those. */
 export interface OperationSession<Event = never> {
   readonly client: ApiClient;
   /** Ends the waiting. A change that the leader has accepted continues. */
   readonly interrupted: AbortSignal;
   readonly now: () => number;
-  readonly emit: (event: Message | Event) => void;
+  readonly emit: (event: CommonEvent | Event) => void;
   /** Asks the user, and throws CANCELLED unless they agree. Absent if nobody can be asked. */
   readonly confirm?: ((question: string) => Promise<void>) | undefined;
   /** Like `confirm`, for a choice between `words`. */
@@ -39,6 +55,10 @@ export function notice(text: string): Message {
 
 export function isMessage(event: { readonly kind: string }): event is Message {
   return event.kind === "warning" || event.kind === "notice";
+}
+
+export function isCommonEvent(event: { readonly kind: string }): event is CommonEvent {
+  return isMessage(event) || event.kind === "progress";
 }
 
 /** The user stopped waiting before the operation's outcome was known. */

@@ -1,5 +1,5 @@
 import type { ReleaseJson, ReleaseProgressJson } from "../../api/wire/release.ts";
-import { Progress } from "../output/progress.ts";
+import { progressReporter } from "../../operations/progress.ts";
 import type { Session } from "../session.ts";
 
 type ReleaseStatus = Pick<ReleaseJson, "Progress" | "Failure">;
@@ -13,7 +13,7 @@ const stuckMs = 15_000;
  * why a service is stuck.
  */
 export function releaseProgress(session: Session): (release: ReleaseStatus) => void {
-  const progress = new Progress(session);
+  const showProgress = progressReporter(session);
   let firstSeen = new Map<string, { readonly line: string; readonly sinceMs: number }>();
   return ({ Progress: steps = [], Failure }) => {
     const head = Failure ? [`Going back: ${Failure.Message}`] : [];
@@ -21,7 +21,7 @@ export function releaseProgress(session: Session): (release: ReleaseStatus) => v
     const working = steps.filter(({ State }) => State === "working");
     if (session.terminal) {
       const shown = steps.length <= linesMax ? steps : working.slice(0, linesMax);
-      return progress.show([...head, ...shown.map(lineOf)]);
+      return showProgress([...head, ...shown.map(lineOf)]);
     }
     const nowMs = session.now();
     const reasons = steps.filter((step) => !hasEnded(step) && step.Note !== "").map(reasonLine);
@@ -35,7 +35,7 @@ export function releaseProgress(session: Session): (release: ReleaseStatus) => v
     const stuckLines = [...firstSeen.values()].flatMap(({ line, sinceMs }) =>
       nowMs - sinceMs >= stuckMs ? line : [],
     );
-    progress.show([...head, ...steps.filter(hasEnded).map(lineOf), ...stuckLines]);
+    showProgress([...head, ...steps.filter(hasEnded).map(lineOf), ...stuckLines]);
   };
 }
 

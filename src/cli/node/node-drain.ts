@@ -9,6 +9,7 @@ import { escapeControl } from "../../client/text/escape-control.ts";
 import type { ChangeGuardFlags } from "../../operations/guard/choose-action.ts";
 import { guardDrain } from "../../operations/guard/guard-drain.ts";
 import { pause } from "../../operations/pause.ts";
+import { progressReporter } from "../../operations/progress.ts";
 import { withRetry } from "../../operations/retry-request.ts";
 import { warnOfLocalData } from "../../operations/stacks/find-paths.ts";
 import { hasEnded } from "../../operations/wait/evaluate-service.ts";
@@ -16,7 +17,6 @@ import { waitForRestarts } from "../../operations/wait/wait-for-restarts.ts";
 import { parseDuration } from "../../project/values/values.ts";
 import { withChangeGuardFlags } from "../input/guard-flags.ts";
 import { getNode } from "../input/node-ref.ts";
-import { Progress } from "../output/progress.ts";
 import { objectNames, taskLabel } from "../output/tasks.ts";
 import { filterQuery, type OpenSession, type Session } from "../session.ts";
 import { awaitAddressesGone } from "../swarm/swarm-address.ts";
@@ -114,7 +114,7 @@ export async function waitUntilEmpty(
   name: string,
   { timeoutMs, idleMs = defaultTimeoutMs, blockedAdvice, awaitsServices }: DrainWait,
 ): Promise<void> {
-  const progress = new Progress(session);
+  const showProgress = progressReporter(session);
   const services = new Set<string>();
   const seenMoving = new Set<string>();
   let startMs = session.now();
@@ -125,7 +125,7 @@ export async function waitUntilEmpty(
     for (const { ServiceID } of [...running, ...unconfirmed]) services.add(ServiceID ?? "");
     for (const { ID } of moving) seenMoving.add(ID);
     const arrived = moved.filter(({ ID }) => seenMoving.has(ID));
-    progress.show([
+    showProgress([
       `${running.length} tasks on ${name}${isDown ? ", which is down" : ""}`,
       ...runs.map((run) => runText(run, name)),
       ...[...arrived, ...moving].map(progressLine),

@@ -1,31 +1,26 @@
 import { escapeControl } from "../../client/text/escape-control.ts";
-import type { Session } from "../session.ts";
+import type { ProgressEvent, ProgressView } from "../../operations/session.ts";
 
-/** Shows the state of an operation. On a terminal it overwrites the previous state; elsewhere it prints new lines. */
-export class Progress {
-  readonly #session: Session;
-  #shown: readonly string[] = [];
+interface Output {
+  print(text: string, isRaw?: boolean): void;
+  readonly terminal: boolean;
+  readonly columns: number;
+}
 
-  constructor(session: Session) {
-    this.#session = session;
+/** On a terminal, overwrites the previous state. Elsewhere, prints the new lines. */
+export function printProgress(output: Output, event: ProgressEvent): void {
+  if (!output.terminal) {
+    for (const line of event.logLines)
+      if (!event.previous.logLines.includes(line)) output.print(escapeControl(line));
+    return;
   }
-
-  show(texts: readonly string[]): void {
-    const session = this.#session;
-    const before = this.#shown;
-    const lines = texts.map(escapeControl);
-    if (!session.terminal) {
-      for (const line of lines) if (!before.includes(line)) session.print(line);
-      this.#shown = lines;
-      return;
-    }
-    // The terminal must not wrap lines itself, because then the cursor would not return to the first one.
-    this.#shown = lines.flatMap((line) => wrapped(line, session.columns));
-    // ANSI: move the cursor up, and erase to the end of the screen.
-    const erasePrevious = before.length > 0 ? `\u001b[${before.length}A\u001b[J` : "";
-    if (this.#shown.length > 0) session.print(`${erasePrevious}${this.#shown.join("\n")}`, true);
-    else this.#shown = before;
-  }
+  // The terminal must not wrap lines itself, because then the cursor would not return to the first one.
+  const rowsOf = ({ lines }: ProgressView) =>
+    lines.flatMap((line) => wrapped(escapeControl(line), output.columns));
+  const [before, rows] = [rowsOf(event.previous), rowsOf(event)];
+  // ANSI: move the cursor up, and erase to the end of the screen.
+  const erasePrevious = before.length > 0 ? `\u001b[${before.length}A\u001b[J` : "";
+  if (rows.length > 0) output.print(`${erasePrevious}${rows.join("\n")}`, true);
 }
 
 /** Wraps at spaces, or mid-word if a word does not fit. */

@@ -2,11 +2,11 @@ import { once } from "node:events";
 import { addAbortSignal } from "node:stream";
 import { type Command, Option } from "commander";
 import type { ApiClient, CommandStreams } from "../../client/connection/client.ts";
+import { frames } from "../../client/connection/frames.ts";
 import type { Ref } from "../../client/routes/api.ts";
 import { Interrupted } from "../../operations/session.ts";
 import { invalid } from "../../project/values/values.ts";
 import { hasUnreadInput } from "../input/unread-input.ts";
-import { frames } from "../output/logs.ts";
 import type { ProjectFlags } from "../project/open-project.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
 

@@ -1,6 +1,6 @@
 import { addAbortSignal, type Readable } from "node:stream";
 import type { ApiClient } from "../../client/connection/client.ts";
-import { frames } from "../output/logs.ts";
+import { frames } from "../../client/connection/frames.ts";
 
 /** Starts a run, sends it `source`, and yields its output. Throws at the end unless the node has confirmed its success. */
 export async function* relayRun(

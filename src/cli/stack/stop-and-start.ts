@@ -7,6 +7,7 @@ import { escapeControl } from "../../client/text/escape-control.ts";
 import type { ChangeGuardFlags } from "../../operations/guard/choose-action.ts";
 import { guardShutdown } from "../../operations/guard/guarded-writes.ts";
 import { pause } from "../../operations/pause.ts";
+import { progressReporter } from "../../operations/progress.ts";
 import {
   defaultTimeout,
   gracePeriodsOf,
@@ -32,7 +33,6 @@ import {
 import { serviceNameOf } from "../../project/names.ts";
 import { startOutcome } from "../deploy/start-outcome.ts";
 import { withChangeGuardFlags } from "../input/guard-flags.ts";
-import { Progress } from "../output/progress.ts";
 import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { namesInStack, stackAndServices } from "../project/stack-and-services.ts";
 import { filterQuery, type OpenSession, type Session } from "../session.ts";
@@ -192,7 +192,7 @@ async function waitFor(
   previousTaskIds?: readonly string[],
 ): Promise<boolean> {
   const { client, interrupted } = session;
-  const progress = new Progress(session);
+  const showProgress = progressReporter(session);
   const observe = async (): Promise<Observation<undefined>> => {
     const [service, tasks, nodes] = await Promise.all([
       client.services.inspect(name, { status: true }),
@@ -213,7 +213,7 @@ async function waitFor(
       isAwaited: previousTaskIds !== undefined,
       hasNewTask: tasks.some(({ ID }) => !previousTaskIds?.includes(ID)),
     });
-    if (state !== "done") progress.show(errors.map((text) => `${name} ${text}`));
+    if (state !== "done") showProgress(errors.map((text) => `${name} ${text}`));
     const changes: Record<typeof state, ChangeState> = {
       done: { kind: "done" },
       failed: { kind: "failed", message: `${name} has failed` },

@@ -2,8 +2,8 @@ import { escapeControl } from "../../client/text/escape-control.ts";
 import { shortBackupId } from "../../client/text/units.ts";
 import { backupProgressText } from "../../client/text/volume-texts.ts";
 import { adaptivePollDelay } from "../../operations/pause.ts";
+import { progressReporter } from "../../operations/progress.ts";
 import { withRetry } from "../../operations/retry-request.ts";
-import { Progress } from "../output/progress.ts";
 import type { Session, WaitFlags } from "../session.ts";
 
 const pollMs = 300;
@@ -16,7 +16,7 @@ export async function backUpVolume(
 ): Promise<void> {
   const { ID } = await session.client.backups.start(name);
   if (detach === true) return session.print(name);
-  const progress = new Progress(session);
+  const showProgress = progressReporter(session);
   const pause = adaptivePollDelay(session.interrupted, pollMs);
   do {
     const status = await withRetry(session, () => session.client.backups.status(name));
@@ -28,11 +28,11 @@ export async function backUpVolume(
       const id = shortBackupId(Last.ID);
       const paused = `its containers paused for ${(Last.Pause / 1e9).toFixed(1)} s`;
       if (quiet === true) session.print(id);
-      else progress.show([`volume ${name}: backup ${id} shows ${timeText(Last.Time)}; ${paused}`]);
+      else showProgress([`volume ${name}: backup ${id} shows ${timeText(Last.Time)}; ${paused}`]);
       if (Last.Warning !== "") session.warn(escapeControl(Last.Warning));
       return;
     }
-    if (quiet !== true) progress.show([`volume ${name}: ${backupProgressText(Running)}`]);
+    if (quiet !== true) showProgress([`volume ${name}: ${backupProgressText(Running)}`]);
   } while (await pause());
   session.print(
     `\nOperation continuing in background.\nUse \`skep volume backups ${name}\` to check progress.`,

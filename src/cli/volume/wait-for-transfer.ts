@@ -1,9 +1,9 @@
 import type { ClusterVolumeJson, TransferStartedJson } from "../../api/wire/cluster-volume.ts";
 import { transferText } from "../../client/text/volume-texts.ts";
+import { progressReporter } from "../../operations/progress.ts";
 import { awaitOutcome } from "../../operations/wait/await-outcome.ts";
 import type { ChangeState } from "../../operations/wait/outcome.ts";
 import { waitForRestarts } from "../../operations/wait/wait-for-restarts.ts";
-import { Progress } from "../output/progress.ts";
 import type { Session } from "../session.ts";
 
 /** `failed` is the reason why the transfer did not complete. */
@@ -18,7 +18,7 @@ export async function waitForTransfer(
   { TransferID, Volumes }: TransferStartedJson,
   { quiet = false }: { readonly quiet?: boolean } = {},
 ): Promise<string[]> {
-  const progress = new Progress(session);
+  const showProgress = progressReporter(session);
   let target: string | undefined;
   const observe = async () => {
     const found = await Promise.all(
@@ -27,7 +27,7 @@ export async function waitForTransfer(
     const volumes = found.flat().filter(({ ID }) => Volumes.includes(ID));
     target ??= volumes.find(({ Transfer }) => Transfer?.ID === TransferID)?.Transfer?.Hostname;
     const state = transferOutcome(TransferID, target, volumes);
-    if (typeof state === "string" && !quiet) progress.show(volumes.map(progressLine));
+    if (typeof state === "string" && !quiet) showProgress(volumes.map(progressLine));
     const change: ChangeState =
       typeof state === "string"
         ? { kind: state === "done" ? "done" : "working" }

@@ -10,7 +10,7 @@ export function sessionOf(
     client,
     print,
     warn: print,
-    emit: ({ text }) => print(text),
+    emit: (event) => event.kind === "progress" || print(event.text),
     terminal: false,
     columns: 80,
     interrupted: signal,

@@ -1,8 +1,8 @@
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
-import { Progress } from "../../cli/output/progress.ts";
 import type { Session } from "../../cli/session.ts";
 import { escapeControlInLines } from "../../client/text/escape-control.ts";
+import { progressReporter } from "../progress.ts";
 import { withRetry } from "../retry-request.ts";
 import { Interrupted } from "../session.ts";
 import { listServicesWithStatus } from "../stacks/stack-state.ts";
@@ -108,7 +108,7 @@ async function waitUntilSettled(
   options: ServingCheckOptions,
 ): Promise<{ outcome: Outcome; services: ServiceJson[] }> {
   const { timeoutMs, graceMs, recentServices } = options;
-  const progress = new Progress(session);
+  const showProgress = progressReporter(session);
   let unused =
     recentServices && findOutages(release, recentServices, options.untouched).length === 0
       ? recentServices
@@ -130,7 +130,7 @@ async function waitUntilSettled(
     const limitMs = isStarting ? timeoutMs : Math.min(timeoutMs, recoveryGraceMs);
     if (nowMs - lastProgressAtMs >= limitMs) return { kind: "done" }; // The caller reports the outages.
     stableAtMs = nowMs + stableMs;
-    progress.show(down.map(({ name }) => `${name}: waiting for it to serve`));
+    showProgress(down.map(({ name }) => `${name}: waiting for it to serve`));
     return { kind: "working", blockers: standings.map((standing) => standing?.Blocker) };
   };
   const observe = async () => {

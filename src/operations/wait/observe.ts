@@ -1,9 +1,7 @@
 import type { TaskJson } from "../../api/wire/task.ts";
-import { filterQuery } from "../../cli/session.ts";
 import { hasReason } from "../../client/routes/api-error.ts";
+import { encodeFilters, type Filters } from "../../client/routes/filters.ts";
 import type { OperationSession } from "../session.ts";
-
-export type TaskFilters = Readonly<Record<string, readonly string[]>>;
 
 /** Fetches the inputs of `evaluateService`: the service, its up-to-date tasks, and the nodes. */
 export async function observeService(session: OperationSession, serviceId: string) {
@@ -13,12 +11,9 @@ export async function observeService(session: OperationSession, serviceId: strin
 }
 
 /** Lists the matching tasks that have their service's current spec. */
-export function listUpToDate(
-  { client }: OperationSession,
-  filters: TaskFilters,
-): Promise<TaskJson[]> {
+export function listUpToDate({ client }: OperationSession, filters: Filters): Promise<TaskJson[]> {
   const list = (name: string) =>
-    client.tasks.list({ filters: filterQuery([], { ...filters, [name]: ["true"] }) });
+    client.tasks.list({ filters: encodeFilters({ ...filters, [name]: ["true"] }) });
   return list("up-to-date").catch((error: unknown) => {
     if (!hasReason(error, "unknown-filter")) throw error;
     // Use Docker's filter name only as a fallback for dockerd. With that name, skepd hides a task while an update is

@@ -1,5 +1,5 @@
 import type { TaskJson } from "../../api/wire/task.ts";
-import { frames } from "../../cli/output/logs.ts";
+import { frames } from "../../client/connection/frames.ts";
 import { escapeControlInLines } from "../../client/text/escape-control.ts";
 import type { OperationSession } from "../session.ts";
 

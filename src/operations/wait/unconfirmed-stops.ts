@@ -2,13 +2,13 @@ import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { byText } from "../../base/lists.ts";
-import { filterQuery } from "../../cli/session.ts";
 import type { RequestExtras } from "../../client/routes/caller.ts";
+import { encodeFilters, type Filters } from "../../client/routes/filters.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
 import { pause } from "../pause.ts";
 import { type OperationSession, warning } from "../session.ts";
 import { hasEnded } from "./evaluate-service.ts";
-import { listUpToDate, type TaskFilters } from "./observe.ts";
+import { listUpToDate } from "./observe.ts";
 
 // The reads in this file only lead to warnings, so their failure must not fail a command that has done its work.
 
@@ -68,10 +68,7 @@ export function warnOfUnreachable(
  * Tasks that were scaled down or are outdated, and have not stopped yet. Excludes tasks replaced only because of a
  * failover.
  */
-async function readObsoleteTasks(
-  session: OperationSession,
-  filters: TaskFilters,
-): Promise<TaskJson[]> {
+async function readObsoleteTasks(session: OperationSession, filters: Filters): Promise<TaskJson[]> {
   const stopping = (await readTasks(session, filters)).filter(
     (task) => mayRun(task) && ["shutdown", "remove"].includes(task.DesiredState ?? ""),
   );
@@ -132,7 +129,7 @@ export async function removeService(
 
 async function onUnreachableNodes(
   session: OperationSession,
-  filters: TaskFilters,
+  filters: Filters,
   read: typeof readTasks,
 ): Promise<NodeTasks[]> {
   const nodes = await session.client.nodes.list().catch(() => []);
@@ -140,11 +137,11 @@ async function onUnreachableNodes(
   return unreachable.length === 0 ? [] : tasksByNode(await read(session, filters), unreachable);
 }
 
-function readTasks({ client }: OperationSession, filters: TaskFilters): Promise<TaskJson[]> {
-  return client.tasks.list({ filters: filterQuery([], filters) }).catch(() => []);
+function readTasks({ client }: OperationSession, filters: Filters): Promise<TaskJson[]> {
+  return client.tasks.list({ filters: encodeFilters(filters) }).catch(() => []);
 }
 
-function stackFilters(name: string): TaskFilters {
+function stackFilters(name: string): Filters {
   return { label: [`${stackLabel}=${name}`] };
 }
 

@@ -4,9 +4,9 @@ import { pullNoteOf, taskReason, updateReason } from "../../api/wire/reasons.ts"
 import type { ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { defined } from "../../base/defined.ts";
-import { Progress as ShownProgress } from "../../cli/output/progress.ts";
 import { filterQuery, type Session } from "../../cli/session.ts";
 import type { Dependency } from "../../project/schema/dependencies.ts";
+import { progressReporter } from "../progress.ts";
 import { awaitOutcome, type Observation, throwUnlessDone } from "./await-outcome.ts";
 import { convergenceOf } from "./convergence.ts";
 import { observeService } from "./observe.ts";
@@ -31,7 +31,7 @@ export async function waitForDependencies(
     const id = deployed.get(service);
     if (condition === undefined || id === undefined) continue;
     let deadlineMs = session.now() + timeoutMs;
-    const progress = new ShownProgress(session);
+    const showProgress = progressReporter(session);
     const observe = async (): Promise<Observation<undefined>> => {
       const { service: dependency, tasks, nodes } = await observeService(session, id);
       const state = evaluateCondition(condition, dependency, tasks, nodes);
@@ -48,7 +48,7 @@ export async function waitForDependencies(
         const message = `service ${step.name} waited ${timeoutMs / 1000} s for ${service} (${condition}); see \`skep service ps ${service}\`, and deploy again`;
         return { change: { kind: "failed", message }, value };
       }
-      progress.show([`Waiting for service ${service} (${condition})`, ...notes]);
+      showProgress([`Waiting for service ${service} (${condition})`, ...notes]);
       return { change: { kind: "working", blockers: [dependency.Standing?.Blocker] }, value };
     };
     const { outcome } = await awaitOutcome(session, observe, { graceMs });

@@ -1,9 +1,9 @@
 import { isUpdatePaused, updateReason } from "../../api/wire/reasons.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
-import { Progress } from "../../cli/output/progress.ts";
-import type { Session } from "../../cli/session.ts";
-import { filterQuery } from "../../cli/session.ts";
+import { encodeFilters } from "../../client/routes/filters.ts";
+import { progressReporter } from "../progress.ts";
+import type { OperationSession } from "../session.ts";
 import { awaitOutcome, throwUnlessDone } from "./await-outcome.ts";
 import { hasEnded } from "./evaluate-service.ts";
 import { type ChangeState, serviceGraceMs } from "./outcome.ts";
@@ -22,13 +22,13 @@ export function isUpdateHeld(service: ServiceJson): boolean {
  * cannot converge, so only the new slots count. `before` is the service before scaling. Rejects if a new task fails.
  */
 export async function waitForAddedReplicas(
-  session: Session,
+  session: OperationSession,
   before: ServiceJson,
   previousSlots: ReadonlySet<number | undefined>,
   replicas: number,
 ): Promise<void> {
   const addedCount = replicas - (before.Spec.Mode.Replicated?.Replicas ?? 0);
-  const progress = new Progress(session);
+  const showProgress = progressReporter(session);
   if (addedCount < 0) await warnOfObsoleteTasks(session, "service", before.Spec.Name);
   if (addedCount <= 0) return;
   const observe = async () => {
@@ -36,7 +36,7 @@ export async function waitForAddedReplicas(
     const tasks = await tasksInSlots(session, before.ID);
     const added = tasks.filter(({ Slot }) => !previousSlots.has(Slot));
     const running = added.filter(({ Status }) => Status.State === "running").length;
-    progress.show([
+    showProgress([
       `added replicas: ${running} out of ${addedCount} tasks`,
       ...new Set(added.flatMap(({ Status }) => Status.Err || [])),
     ]);
@@ -55,7 +55,10 @@ export async function waitForAddedReplicas(
 }
 
 /** The tasks of a service, without those of slots that were scaled away. */
-export async function tasksInSlots({ client }: Session, service: string): Promise<TaskJson[]> {
-  const tasks = await client.tasks.list({ filters: filterQuery([], { service: [service] }) });
+export async function tasksInSlots(
+  { client }: OperationSession,
+  service: string,
+): Promise<TaskJson[]> {
+  const tasks = await client.tasks.list({ filters: encodeFilters({ service: [service] }) });
   return tasks.filter(({ DesiredState }) => DesiredState !== "remove");
 }

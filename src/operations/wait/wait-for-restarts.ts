@@ -1,7 +1,8 @@
 import type { ServiceJson } from "../../api/wire/service.ts";
-import { Progress } from "../../cli/output/progress.ts";
-import { formatUserError, type Session } from "../../cli/session.ts";
+import { errorMessage } from "../../base/errors.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
+import { progressReporter } from "../progress.ts";
+import { type OperationSession, warning } from "../session.ts";
 import { awaitOutcome, routesOfServices } from "./await-outcome.ts";
 import { evaluateService, isJob } from "./evaluate-service.ts";
 import { type ChangeState, followUpGraceMs } from "./outcome.ts";
@@ -16,11 +17,11 @@ const waitMaxMs = 120_000;
  * command's own work has succeeded, so this only warns about what does not run, and never rejects.
  */
 export async function waitForRestarts(
-  session: Session,
+  session: OperationSession,
   isAffected: (service: ServiceJson) => boolean,
   { quiet = false, untilMs }: { readonly quiet?: boolean; readonly untilMs?: number } = {},
 ): Promise<void> {
-  const progress = new Progress(session);
+  const showProgress = progressReporter(session);
   let upSinceMs: number | undefined;
   const observe = async () => {
     const services = (await session.client.services.list({ status: true })).filter(isAffected);
@@ -30,8 +31,8 @@ export async function waitForRestarts(
     const isStable = upSinceMs !== undefined && session.now() - upSinceMs >= stableMs;
     const lineOf = (service: ServiceJson) =>
       `service ${service.Spec.Name} ${down.includes(service) ? "does not run yet" : "runs"}`;
-    // Only on a terminal, because scripts may read the last line of the command's own result.
-    if (!quiet && session.terminal) progress.show(awaited.map(lineOf));
+    // Nothing for a log, because scripts may read the last line of the command's own result.
+    if (!quiet) showProgress(awaited.map(lineOf), []);
     const change: ChangeState =
       awaited.length === 0 || isStable
         ? { kind: "done" }
@@ -46,9 +47,11 @@ export async function waitForRestarts(
     const { outcome, value: services } = await awaitOutcome(session, observe, limits);
     const causes = outcome?.kind === "blocked" && outcome.part === "tasks" ? outcome.causes : [];
     for (const text of [...causes, ...notRunningMessages(services, causes)])
-      session.warn(escapeControl(text));
+      session.emit(warning(escapeControl(text)));
   } catch (error) {
-    session.warn(`cannot tell whether the services run again: ${formatUserError(error)}`);
+    session.emit(
+      warning(`cannot tell whether the services run again: ${escapeControl(errorMessage(error))}`),
+    );
   }
 }
 

@@ -1,9 +1,9 @@
 import { pauseCommands } from "../../api/syntax/reasons/pause-commands.ts";
 import { isUpdatePaused, updateReason } from "../../api/wire/reasons.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
-import { Progress } from "../../cli/output/progress.ts";
-import type { Session } from "../../cli/session.ts";
 import { isScheduled } from "../../project/values/skep-labels.ts";
+import { progressReporter } from "../progress.ts";
+import { notice, type OperationSession, warning } from "../session.ts";
 import {
   awaitOutcome,
   type Observation,
@@ -36,12 +36,12 @@ export interface WaitOptions {
  * failed permanently, and when the update was paused, or rolled back without `options.rollback`.
  */
 export async function waitForService(
-  session: Session,
+  session: OperationSession,
   serviceId: string,
   options: WaitOptions,
 ): Promise<void> {
   const { quiet, untilMs } = options;
-  const progress = new Progress(session);
+  const showProgress = progressReporter(session);
   const stopsDueMs = Math.min(session.now() + nodeTimeoutMs, untilMs ?? Number.POSITIVE_INFINITY);
   let stableSinceMs: number | undefined;
   let rollbackReason: string | undefined;
@@ -60,7 +60,7 @@ export async function waitForService(
       };
     }
     const state = convergenceOf(service, tasks, nodes);
-    if (!quiet) progress.show(progressLines(state, session.terminal));
+    if (!quiet) showProgress(...progressLines(state));
     stableSinceMs = state.converged ? (stableSinceMs ?? session.now()) : undefined;
     // The message has the reason only while the rollback runs.
     if (service.UpdateStatus?.State === "rollback_started")
@@ -81,10 +81,12 @@ export async function waitForService(
       : outcome;
   await throwUnlessDone(session, advised, () => blockedNote(session, service));
   if (outcome === undefined)
-    return session.print(
-      `\nOperation continuing in background.\nUse \`skep service ps ${serviceId}\` to check progress.`,
+    return session.emit(
+      notice(
+        `\nOperation continuing in background.\nUse \`skep service ps ${serviceId}\` to check progress.`,
+      ),
     );
-  if (service.Stopped) return session.print(`Service ${service.Spec.Name} is stopped`);
+  if (service.Stopped) return session.emit(notice(`Service ${service.Spec.Name} is stopped`));
   if (state === undefined) return;
   // Wait for the old tasks to stop. With --quiet, check only once.
   const stops = await awaitStops(session, service.ID, quiet ? 0 : stopsDueMs);
@@ -93,7 +95,7 @@ export async function waitForService(
 
 /** Says what becomes of a change that is blocked. */
 export async function blockedNote(
-  { client }: Session,
+  { client }: OperationSession,
   { ID, Spec, UpdateStatus }: ServiceJson,
 ): Promise<string> {
   const note = `service ${Spec.Name} is blocked, and the cluster keeps trying`;
@@ -105,7 +107,7 @@ export async function blockedNote(
 }
 
 async function adviceAfterPause(
-  { client }: Session,
+  { client }: OperationSession,
   service: ServiceJson,
 ): Promise<string | undefined> {
   if (isJob(service.Spec) || !isUpdatePaused(service)) return undefined;
@@ -141,7 +143,7 @@ function changeOf(
 }
 
 function reportEnd(
-  session: Session,
+  session: OperationSession,
   { ID, Spec }: ServiceJson,
   state: Convergence,
   stops: readonly NodeTasks[],
@@ -149,17 +151,19 @@ function reportEnd(
 ): void {
   const caveat = warnOfUnreachable(session, `service ${Spec.Name}`, stops);
   if (!state.converged)
-    session.warn(
-      `service ${Spec.Name} runs ${state.running} of ${state.desired} tasks, and the others fit on no node; see \`skep service ps ${Spec.Name}\``,
+    session.emit(
+      warning(
+        `service ${Spec.Name} runs ${state.running} of ${state.desired} tasks, and the others fit on no node; see \`skep service ps ${Spec.Name}\``,
+      ),
     );
   if (!state.converged || quiet) return;
   if (caveat) {
     const result = isJob(Spec) ? "The job's run has ended" : `Service ${ID} is updated`;
-    session.print(`${result}, but ${caveat}`);
+    session.emit(notice(`${result}, but ${caveat}`));
     return;
   }
-  if (stops.length > 0) session.print(`Old tasks have yet to stop on ${hostnamesOf(stops)}`);
-  session.print(isJob(Spec) ? "job complete" : `Service ${ID} converged`);
+  if (stops.length > 0) session.emit(notice(`Old tasks have yet to stop on ${hostnamesOf(stops)}`));
+  session.emit(notice(isJob(Spec) ? "job complete" : `Service ${ID} converged`));
 }
 
 function failureOf(
@@ -184,13 +188,15 @@ function failureOf(
   return { kind: "failed", message: Standing.Problem, taskId: Standing.GivenUpTaskID };
 }
 
-// Outside a terminal, only the total, the transfers of images and the errors are printed.
-function progressLines(state: Convergence, terminal: boolean): string[] {
+// A log gets only the total, the transfers of images and the errors.
+function progressLines(state: Convergence): [lines: string[], logLines: string[]] {
   const verb = state.rollback ? "rolling back: " : "";
   const head = `${verb}overall progress: ${state.running} out of ${state.desired} tasks`;
   const note = state.note?.split("; ") ?? [];
-  if (!terminal) return [head, ...state.pulls, ...state.errors, ...note];
   const verify =
     state.converged && note.length === 0 ? ["verify: waiting to see that tasks are stable"] : note;
-  return [head, ...(state.lines.length > 0 ? state.lines : state.pulls), ...verify];
+  return [
+    [head, ...(state.lines.length > 0 ? state.lines : state.pulls), ...verify],
+    [head, ...state.pulls, ...state.errors, ...note],
+  ];
 }

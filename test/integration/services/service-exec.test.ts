@@ -3,8 +3,8 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { text } from "node:stream/consumers";
 import { must } from "../../../src/base/assert.ts";
-import { frames } from "../../../src/cli/output/logs.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
+import { frames } from "../../../src/client/connection/frames.ts";
 import {
   createScriptService,
   scriptImage,

@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
 import type { ClusterVolumeJson, TransferJson } from "../../../src/api/wire/cluster-volume.ts";
-import { Progress } from "../../../src/cli/output/progress.ts";
 import { noNames, taskNotes, taskRows } from "../../../src/cli/output/tasks.ts";
-import { printEmitted } from "../../../src/cli/session.ts";
 import { leavingVolumes } from "../../../src/cli/volume/leaving-volumes.ts";
 import { transferOutcome } from "../../../src/cli/volume/wait-for-transfer.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
@@ -12,7 +10,9 @@ import {
   transferText,
   volumeNotes,
 } from "../../../src/client/text/volume-texts.ts";
+import { progressReporter } from "../../../src/operations/progress.ts";
 import { wireTask } from "../../support/console/wire-objects.ts";
+import { aSession } from "../../support/fakes/session.ts";
 
 const nowMs = Date.parse("2026-03-10T12:00:00Z");
 const volume = (more: Partial<ClusterVolumeJson> = {}): ClusterVolumeJson => ({
@@ -160,17 +160,18 @@ describe("progress", () => {
     const print = (text: string): void => void printed.push(text);
     const { signal: interrupted } = new AbortController();
     const client = new ApiClient("unix:///unused");
-    const progress = new Progress({
-      client,
-      print,
-      warn: print,
-      emit: printEmitted,
-      terminal,
-      columns: 10,
-      interrupted,
-      now: () => 0,
-    });
-    for (const lines of states) progress.show(lines);
+    const showProgress = progressReporter(
+      aSession({
+        client,
+        print,
+        warn: print,
+        terminal,
+        columns: 10,
+        interrupted,
+        now: () => 0,
+      }),
+    );
+    for (const lines of states) showProgress(lines);
     return printed;
   }
 

@@ -314,7 +314,8 @@ describe("waiting for a service", () => {
 
   it("overwrites its lines on a terminal, and wraps them at its width", async () => {
     const fake = session([{}], [[], running]);
-    await waitForService({ ...fake.session, terminal: true, columns: 20 }, "svc1", {
+    const inTerminal = { ...fake.session, terminal: true, columns: 20 };
+    await waitForService(inTerminal, "svc1", {
       quiet: false,
     });
     assert.deepEqual(fake.printed.slice(0, 2), [

@@ -3,11 +3,12 @@ import { Readable } from "node:stream";
 import type { TaskJson } from "../../../src/api/wire/task.ts";
 import { elapsedInWords } from "../../../src/base/elapsed.ts";
 import { formatBytes } from "../../../src/base/size.ts";
-import { addTaskPrefix, type Frame, frames, inTimeOrder } from "../../../src/cli/output/logs.ts";
+import { addTaskPrefix, inTimeOrder } from "../../../src/cli/output/logs.ts";
 import { taskNotes, taskRows } from "../../../src/cli/output/tasks.ts";
 import { sourceLabel } from "../../../src/cli/service/logs.ts";
 import { filterQuery } from "../../../src/cli/session.ts";
 import { checkFormat, formatList } from "../../../src/cli/text/list.ts";
+import { type Frame, frames } from "../../../src/client/connection/frames.ts";
 import { formatTable } from "../../../src/client/text/table.ts";
 import { parseTime, shortId } from "../../../src/client/text/units.ts";
 

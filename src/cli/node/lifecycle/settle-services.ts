@@ -1,8 +1,8 @@
 import type { ServiceJson } from "../../../api/wire/service.ts";
 import { ignoring } from "../../../client/routes/api-error.ts";
+import { progressReporter } from "../../../operations/progress.ts";
 import { withRetry } from "../../../operations/retry-request.ts";
 import { isJob, isSettled } from "../../../operations/wait/evaluate-service.ts";
-import { Progress } from "../../output/progress.ts";
 import type { Session } from "../../session.ts";
 import { retryUntilTimeout } from "../each-host.ts";
 import { callWithTimeout } from "../examine-hosts.ts";
@@ -70,11 +70,11 @@ function waitWhileAny(
   what: string,
   isPending: (service: ServiceJson) => boolean,
 ): Promise<void> {
-  const progress = new Progress(session);
+  const showProgress = progressReporter(session);
   return retryUntilTimeout(session, timeoutMs, async () => {
     const names = (await readServices(session)).filter(isPending).map(({ Spec }) => Spec.Name);
     if (names.length === 0) return;
-    progress.show([`Waiting for ${what} of ${names.join(", ")}`]);
+    showProgress([`Waiting for ${what} of ${names.join(", ")}`]);
     throw new Error(
       `the time for ${what} of ${names.join(", ")} is over.\n"skep service ps ${names[0]}" says why.`,
     );
