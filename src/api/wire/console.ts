@@ -30,6 +30,12 @@ export interface ClusterChangesJson {
   tasks: ChangesJson<TaskJson>;
 }
 
+/** A sentence for the user. The server adds those of a request to its answer or error, as the field `Messages`. */
+export interface ConsoleMessageJson {
+  kind: "warning" | "notice";
+  text: string;
+}
+
 /** The only text message that the console's server sends on a WebSocket, before it closes it. Data is binary. */
 export interface SocketErrorJson {
   status: number;

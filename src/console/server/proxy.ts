@@ -1,6 +1,7 @@
 import type { ServerResponse } from "node:http";
 import { pipeline } from "node:stream/promises";
 import { acceptHeader } from "../../api/wire/guard.ts";
+import { warningHeader } from "../../api/wire/warning-header.ts";
 import { requireGrepSupport } from "../../cli/output/log-filter.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
 import { type JsonCall, type SocketCall, sendAll } from "./route.ts";
@@ -18,6 +19,8 @@ export async function forwardToApi(
   const answers = response.req.headers[acceptHeader]?.toString();
   const headers = answers ? { [acceptHeader]: answers } : undefined;
   const upstream = await client.stream(method, path, { body, headers, signal });
+  const warnings = upstream.headers[warningHeader];
+  if (warnings) response.setHeader(warningHeader, warnings);
   response.writeHead(upstream.statusCode ?? 502, { "Content-Type": "application/json" });
   await pipeline(upstream, response);
 }

@@ -3,9 +3,12 @@ import type { SocketErrorJson } from "../../api/wire/console.ts";
 import { errorMessage, isClusterError } from "../../base/errors.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
+import type { RequestSession } from "./request-session.ts";
 
 export interface JsonCall {
   readonly client: ApiClient;
+  /** Its messages reach the page with the error, or with a result that is an object or undefined. */
+  readonly session: RequestSession;
   /** The parsed body, which the route must check. */
   readonly body: unknown;
   /** Aborted when the browser disconnects. */
@@ -14,6 +17,8 @@ export interface JsonCall {
 
 export interface SocketCall {
   readonly client: ApiClient;
+  /** The route must send the messages itself. */
+  readonly session: RequestSession;
   readonly query: URLSearchParams;
   /** The route may send only binary messages, because a text message reports an error. */
   readonly socket: WebSocket;
@@ -37,8 +42,8 @@ export async function sendAll(socket: WebSocket, chunks: AsyncIterable<Buffer>):
 }
 
 /** Converts an error to the HTTP status and message sent to the page. */
-export function errorResponseOf(error: unknown): SocketErrorJson {
-  const message = errorMessage(error);
+export function errorResponseOf(error: unknown, session?: RequestSession): SocketErrorJson {
+  const message = session?.masks.message(errorMessage(error)) ?? errorMessage(error);
   if (error instanceof ApiError) return { status: error.status, message };
   if (isClusterError(error, "INVALID_ARGUMENT")) return { status: 400, message };
   return { status: isClusterError(error, "UNAVAILABLE") ? 502 : 500, message };

@@ -11,6 +11,7 @@ import type { Asset } from "./assets.ts";
 import { ClusterFeed } from "./cluster-feed.ts";
 import { readJson, sendJson } from "./json-body.ts";
 import { forwardToApi } from "./proxy.ts";
+import { type RequestSession, requestSession } from "./request-session.ts";
 import { errorResponseOf } from "./route.ts";
 import { jsonRoutes, socketRoutes } from "./routes.ts";
 
@@ -48,14 +49,14 @@ export class ConsoleServer {
     this.#http.maxConnections = connectionsMax;
     this.#http.on("upgrade", (request, socket, head) => this.#upgrade(request, socket, head));
     this.#http.on("request", (request, response) => {
-      this.#handleRequest(request, response).catch((error: unknown) => {
-        const { status, message } = errorResponseOf(error);
-        if (response.headersSent) return void response.destroy();
-        if (error instanceof ApiError && error.reason)
-          response.setHeader(reasonHeader, error.reason);
-        const Findings = error instanceof ApiError ? error.findings : [];
-        sendJson(response, status, { message, ...(Findings.length > 0 && { Findings }) });
+      const disconnected = new AbortController();
+      response.on("close", () => {
+        if (!response.writableFinished) disconnected.abort();
       });
+      const session = requestSession(client, disconnected.signal);
+      this.#handleRequest(request, response, session).catch((error: unknown) =>
+        sendError(response, error, session),
+      );
     });
   }
 
@@ -79,7 +80,11 @@ export class ConsoleServer {
     this.#http.close().closeAllConnections();
   }
 
-  async #handleRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #handleRequest(
+    request: IncomingMessage,
+    response: ServerResponse,
+    session: RequestSession,
+  ): Promise<void> {
     const { headers, url = "/" } = request;
     for (const [name, value] of Object.entries(securityHeaders)) response.setHeader(name, value);
     const problem = originProblem(headers);
@@ -95,21 +100,21 @@ export class ConsoleServer {
     if (!this.#keys.accepts(headers.authorization?.replace(/^Bearer /, "") ?? "")) {
       throw new ApiError(401, 'Open the address that "skep dashboard" has printed.');
     }
-    await this.#handleAuthenticated(request, response);
+    await this.#handleAuthenticated(request, response, session);
   }
 
-  async #handleAuthenticated(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #handleAuthenticated(
+    request: IncomingMessage,
+    response: ServerResponse,
+    session: RequestSession,
+  ): Promise<void> {
     const { method, url = "/" } = request;
     // Lets the page check that its token is still valid.
     if (url === "/console/session") return sendJson(response, 200, {});
-    const disconnected = new AbortController();
-    response.on("close", () => {
-      if (!response.writableFinished) disconnected.abort();
-    });
     const body = await readJson(request, bodyBytesMax);
-    const call = { client: this.#client, body, signal: disconnected.signal };
+    const call = { client: this.#client, session, body, signal: session.interrupted };
     const route = method === "POST" ? jsonRoutes[url] : undefined;
-    if (route !== undefined) sendJson(response, 200, await route(call));
+    if (route !== undefined) sendJson(response, 200, withMessages(await route(call), session));
     else if (url.startsWith("/api/"))
       await forwardToApi(method, url.slice("/api".length), call, response);
     else throw new ApiError(404, `The console has no ${method} ${url}.`);
@@ -132,18 +137,34 @@ export class ConsoleServer {
   async #serveSocket(socket: WebSocket, url: string): Promise<void> {
     const closed = new AbortController();
     socket.on("close", () => closed.abort()).on("error", () => socket.terminate());
+    const session = requestSession(this.#client, closed.signal);
     try {
       const { pathname, searchParams: query } = new URL(url, "http://localhost");
-      const call = { client: this.#client, query, socket, signal: closed.signal };
+      const call = { client: this.#client, session, query, socket, signal: closed.signal };
       const route = socketRoutes[pathname];
       if (route !== undefined) await route(call);
       else if (pathname === "/console/cluster") await this.#feed.serve(call);
       else throw new ApiError(404, `The console has no WebSocket ${pathname}.`);
     } catch (error) {
-      socket.send(JSON.stringify(errorResponseOf(error)));
+      socket.send(JSON.stringify(errorResponseOf(error, session)));
     }
     socket.close(1000); // Normal closure.
   }
+}
+
+function sendError(response: ServerResponse, error: unknown, session: RequestSession): void {
+  if (response.headersSent) return void response.destroy();
+  const { status, message } = errorResponseOf(error, session);
+  if (error instanceof ApiError && error.reason) response.setHeader(reasonHeader, error.reason);
+  const Findings = error instanceof ApiError ? error.findings : [];
+  const body = { message, ...(Findings.length > 0 && { Findings }) };
+  sendJson(response, status, withMessages(body, session));
+}
+
+function withMessages(result: unknown = {}, session: RequestSession): unknown {
+  const Messages = session.messages();
+  const isObject = typeof result === "object" && !Array.isArray(result);
+  return isObject && Messages.length > 0 ? { ...result, Messages } : result;
 }
 
 function sendAsset({ headers }: IncomingMessage, response: ServerResponse, asset: Asset): void {

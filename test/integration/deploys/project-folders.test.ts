@@ -7,6 +7,7 @@ import type { SecretJson } from "../../../src/api/wire/secret.ts";
 import { must } from "../../../src/base/assert.ts";
 import { tryCommand } from "../../../src/base/command.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
+import { requestSession } from "../../../src/console/server/request-session.ts";
 import { previewDraft, stackText } from "../../../src/console/server/stack-routes.ts";
 import { getJson, nodeIdOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
@@ -134,10 +135,9 @@ describe("the files and folders of a project", function () {
   });
 
   it("stays as it is in the console's editor, with the exported file and with the project's", async () => {
-    const call = {
-      client: new ApiClient(`unix://${manager.socket}`),
-      signal: new AbortController().signal,
-    };
+    const client = new ApiClient(`unix://${manager.socket}`);
+    const { signal } = new AbortController();
+    const call = { client, signal, session: requestSession(client, signal) };
     for (const text of [await stackText({ ...call, body: { name: "site" } }), compose]) {
       const { errors, plan } = await previewDraft({
         ...call,

@@ -1,7 +1,10 @@
 import { reasonHeader } from "../../../api/syntax/reasons/kinds.ts";
 import type { GuardFindingJson } from "../../../api/wire/guard.ts";
+import { warningHeader } from "../../../api/wire/warning-header.ts";
 import { ApiError, hasStatus } from "../../../client/routes/api-error.ts";
 import type { RequestExtras } from "../../../client/routes/caller.ts";
+import { showMessages } from "../state/messages.ts";
+import { messagesOf } from "./answer-messages.ts";
 
 /** Whether the request failed for lack of permission. */
 export function isForbidden(error: unknown): boolean {
@@ -30,7 +33,7 @@ export function token(): string {
   return localStorage.getItem(tokenName) ?? "none";
 }
 
-/** Makes a request to the console's server. */
+/** Makes a request to the console's server. The warnings of a write are shown here, so that no page can omit them. */
 export async function request<T>(
   method: string,
   path: string,
@@ -54,6 +57,7 @@ export async function request<T>(
   }).catch(throwConnectionError);
   const text = await response.text().catch(throwConnectionError);
   const value: unknown = text === "" ? undefined : JSON.parse(text);
+  if (method !== "GET") showMessages(messagesOf(value, response.headers.get(warningHeader)));
   if (response.ok) return value as T;
   const reason = response.headers.get(reasonHeader) ?? undefined;
   const { message, Findings } = value as { message: string; Findings?: GuardFindingJson[] };

@@ -23,7 +23,7 @@ interface Submit {
 /** A modal dialog, which is open while it is rendered. */
 export function Dialog({ title, children, submit, onClose }: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null);
-  const { busy, error, findings, run } = useAction();
+  const { busy, error, findings, run } = useAction(`${title.replace(/\?$/, "")} failed`);
   useLayoutEffect(() => dialog.current?.showModal(), []);
   const close = (): void => dialog.current?.close();
   return (

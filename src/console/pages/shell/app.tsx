@@ -13,6 +13,7 @@ import { switchTheme, theme } from "../state/theme.ts";
 import { KnownRights } from "../state/use-allowed.ts";
 import { usePolled } from "../state/use-polled.ts";
 import { KnownProblems } from "../state/use-problems.ts";
+import { ActionMessages } from "./action-messages.tsx";
 import { Route } from "./routes.tsx";
 import { sectionGroups } from "./sections.ts";
 import { Shortcuts } from "./shortcuts.tsx";
@@ -32,6 +33,7 @@ export function App() {
     <WithRights>
       <TopBar section={parts[0] ?? ""} />
       <main ref={main} tabIndex={-1}>
+        <ActionMessages />
         <WithProblems>
           <Content key={page} parts={parts} />
         </WithProblems>

@@ -9,6 +9,7 @@ import type {
 import type { GuardFindingJson } from "../../../../src/api/wire/guard.ts";
 import { must } from "../../../../src/base/assert.ts";
 import { ApiError } from "../../../../src/client/routes/api-error.ts";
+import { requestSession } from "../../../../src/console/server/request-session.ts";
 import { jsonRoutes, socketRoutes } from "../../../../src/console/server/routes.ts";
 import type { User } from "../../../support/changes/steps.ts";
 import type { SimGround } from "../ground.ts";
@@ -91,8 +92,7 @@ export class Clients {
       const send = (line: Buffer) => this.#story.push(String(line).trimEnd());
       const socket = Object.assign(new EventEmitter(), { send }) as unknown as WebSocket;
       const deploy = must(socketRoutes["/console/stack/deploy"], "the route");
-      const [client, query] = [this.#ground.leader, new URLSearchParams()];
-      const deployed = deploy({ client, query, socket, signal: this.#signal });
+      const deployed = deploy({ ...this.#request(), query: new URLSearchParams(), socket });
       socket.emit(
         "message",
         JSON.stringify({ ...draft, diff: plan?.diff, accept: accept.join(",") }),
@@ -103,7 +103,12 @@ export class Clients {
 
   async #call<T>(path: string, body: unknown): Promise<T> {
     const route = must(jsonRoutes[path], `the route ${path}`);
-    return (await route({ client: this.#ground.leader, body, signal: this.#signal })) as T;
+    return (await route({ ...this.#request(), body })) as T;
+  }
+
+  #request() {
+    const [client, signal] = [this.#ground.leader, this.#signal];
+    return { client, signal, session: requestSession(client, signal) };
   }
 
   async #reply(
