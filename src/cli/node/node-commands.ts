@@ -6,11 +6,12 @@ import type { TaskJson } from "../../api/wire/task.ts";
 import { capitalize } from "../../base/capitalize.ts";
 import { defined } from "../../base/defined.ts";
 import type { ChangeGuardFlags } from "../../operations/guard/choose-action.ts";
-import { guardDrain } from "../../operations/guard/guard-drain.ts";
+import { addNodeDrain, reportVolumes } from "../../operations/nodes/await-drain.ts";
+import { guardDrain } from "../../operations/nodes/guard-drain.ts";
+import { getNode, nodeRefOf } from "../../operations/nodes/node-ref.ts";
 import { warnOfLocalData } from "../../operations/stacks/find-paths.ts";
 import { invalid, parseChoice, parseLabels } from "../../project/values/values.ts";
 import { withChangeGuardFlags } from "../input/guard-flags.ts";
-import { getNode, nodeRefOf } from "../input/node-ref.ts";
 import { addInspect, type InspectOptions } from "../output/inspect.ts";
 import { type NodeWithMetrics, prettyNode } from "../output/pretty-node.ts";
 import { printTasks, type TaskListOptions } from "../output/tasks.ts";
@@ -26,7 +27,6 @@ import {
   withListFlags,
 } from "../session.ts";
 import { addHostCommands } from "./host-commands.ts";
-import { addNodeDrain, reportVolumes } from "./node-drain.ts";
 
 interface UpdateOptions extends ChangeGuardFlags {
   availability?: NodeSpecJson["Availability"];

@@ -3,6 +3,7 @@ import { checkFlagFile, readBounded, readFlagBytes } from "../../base/flag-file.
 import { formatAge, parseTime } from "../../client/text/units.ts";
 import type { ChangeGuardFlags } from "../../operations/guard/choose-action.ts";
 import { guardedWrite } from "../../operations/guard/guarded-writes.ts";
+import { updateFile } from "../../operations/services/update-file.ts";
 import { invalid, parseLabels } from "../../project/values/values.ts";
 import { withChangeGuardFlags } from "../input/guard-flags.ts";
 import { readHiddenLine, type SecretInput } from "../input/read-secret.ts";
@@ -11,7 +12,6 @@ import {
   prettySecretOrConfig,
   type SecretOrConfigJson,
 } from "../output/pretty-secret-or-config.ts";
-import { updateFile } from "../service/update-file.ts";
 import {
   collect,
   filterQuery,

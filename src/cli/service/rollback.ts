@@ -5,6 +5,7 @@ import type { ServiceJson } from "../../api/wire/service.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { guardedWrite } from "../../operations/guard/guarded-writes.ts";
+import { rollbackChanges } from "../../operations/services/rollback-preview.ts";
 import { readMask } from "../../operations/stacks/stored-values.ts";
 import { waitForService } from "../../operations/wait/wait.ts";
 import { withChangeGuardFlags } from "../input/guard-flags.ts";
@@ -18,7 +19,6 @@ import {
   parseRevision,
   type RevisionFlags,
 } from "./if-revision.ts";
-import { rollbackChanges } from "./rollback-preview.ts";
 
 type RollbackFlags = ServiceFlags &
   RevisionFlags &

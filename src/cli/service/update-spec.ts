@@ -1,7 +1,7 @@
 import { variableOf } from "../../api/syntax/secret-variable.ts";
 import type { ContainerSpecJson, ServiceSpecJson, TaskSpecJson } from "../../api/wire/service.ts";
 import { defined } from "../../base/defined.ts";
-import { isSamePublishedPort, withAddedPorts } from "../../operations/wait/bound-ports.ts";
+import { isSamePublishedPort, withAddedPorts } from "../../operations/services/bound-ports.ts";
 import { withKeepSource } from "../../project/values/keep-source.ts";
 import { changedLabels, changedOptional } from "../../project/values/lists.ts";
 import { parsePortRequests } from "../../project/values/ports.ts";

@@ -8,7 +8,10 @@ import type { RequestExtras } from "../../client/routes/caller.ts";
 import { guardedWrite, guardShutdown } from "../../operations/guard/guarded-writes.ts";
 import type { ReviewOptions } from "../../operations/guard/review-findings.ts";
 import { pinImage } from "../../operations/plan/pin-image.ts";
-import { requirePortAddresses, withExplicitHostIps } from "../../operations/wait/bound-ports.ts";
+import {
+  requirePortAddresses,
+  withExplicitHostIps,
+} from "../../operations/services/bound-ports.ts";
 import { removeService } from "../../operations/wait/unconfirmed-stops.ts";
 import { waitForService } from "../../operations/wait/wait.ts";
 import {

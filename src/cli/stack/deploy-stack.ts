@@ -7,8 +7,11 @@ import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import type { RequestExtras } from "../../client/routes/caller.ts";
 import { afterReview } from "../../operations/guard/guarded-writes.ts";
+import {
+  requirePortAddresses,
+  withExplicitHostIps,
+} from "../../operations/services/bound-ports.ts";
 import { delegateRegistryLogins } from "../../operations/stacks/delegate-logins.ts";
-import { requirePortAddresses, withExplicitHostIps } from "../../operations/wait/bound-ports.ts";
 import { canFailPermanently } from "../../operations/wait/jobs.ts";
 import { releaseGraceMs } from "../../operations/wait/outcome.ts";
 import { removeService } from "../../operations/wait/unconfirmed-stops.ts";

@@ -23,6 +23,7 @@ import {
   defaultTimeout,
   type ReleaseFlags,
 } from "../../operations/releases/submit.ts";
+import { addStopAndStart } from "../../operations/services/stop-and-start.ts";
 import { listReleases, throwIfReleaseInProgress } from "../../operations/stacks/release-calls.ts";
 import { listStackServices } from "../../operations/stacks/stack-state.ts";
 import { redactStoredValues } from "../../operations/stacks/stored-values.ts";
@@ -59,7 +60,6 @@ import { deployStack } from "./deploy-stack.ts";
 import { addStackLists } from "./stack-lists.ts";
 import { addStackReleases, diffReleases } from "./stack-releases.ts";
 import { addStackRemoval } from "./stack-removal.ts";
-import { addStopAndStart } from "./stop-and-start.ts";
 
 interface FileOptions extends ProjectFlags, UpFlags {
   readonly composeFile?: readonly string[];

@@ -4,6 +4,7 @@ import type { ExpiryJson } from "../../api/wire/expiry.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { listExpiries } from "../../operations/stacks/expiries.ts";
+import { timeText } from "../../operations/volumes/back-up-volume.ts";
 import { checkStackName } from "../../project/names.ts";
 import { invalid, splitPair } from "../../project/values/values.ts";
 import { printTasks, type TaskListOptions } from "../output/tasks.ts";
@@ -21,7 +22,6 @@ import {
   withListFlags,
 } from "../session.ts";
 import { type Column, checkFormat, formatHelp } from "../text/list.ts";
-import { timeText } from "../volume/back-up-volume.ts";
 
 const columns = [
   ["NAME", "Name"],

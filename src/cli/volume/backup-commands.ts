@@ -1,13 +1,13 @@
 import type { Command } from "commander";
 import { giveUpHostHelp } from "../../client/text/volume-texts.ts";
+import { backUpVolume } from "../../operations/volumes/back-up-volume.ts";
+import type { RestoreOptions } from "../../operations/volumes/restore-steps.ts";
+import { restoreVolumes } from "../../operations/volumes/restore-volumes.ts";
 import type { OpenSession, WaitFlags } from "../session.ts";
 import { formatHelp } from "../text/list.ts";
-import { backUpVolume } from "./back-up-volume.ts";
 import { fetchPath } from "./fetch-path.ts";
 import { forgetBackups } from "./forget-backups.ts";
 import { type ListBackupsOptions, listBackups } from "./list-backups.ts";
-import type { RestoreOptions } from "./restore-steps.ts";
-import { restoreVolumes } from "./restore-volumes.ts";
 import { type VerifyOptions, verifyVolume } from "./verify-volume.ts";
 
 const atHelp = "a backup's ID, or the last one up to a time, a date or an age";

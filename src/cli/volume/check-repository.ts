@@ -8,8 +8,8 @@ import { escapeControl } from "../../client/text/escape-control.ts";
 import { formatAge, parseTime, shortBackupId } from "../../client/text/units.ts";
 import { adaptivePollDelay } from "../../operations/pause.ts";
 import { withRetry } from "../../operations/retry-request.ts";
+import { timeText } from "../../operations/volumes/back-up-volume.ts";
 import type { OpenSession, Session } from "../session.ts";
-import { timeText } from "./back-up-volume.ts";
 
 const repairCommand = "skep swarm repository repair";
 const pollMs = 500;

@@ -10,8 +10,8 @@ import { syncAndRename } from "../../base/atomic-file.ts";
 import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
 import { checkFlagFile } from "../../base/flag-file.ts";
 import { shortBackupId } from "../../client/text/units.ts";
+import { timeText } from "../../operations/volumes/back-up-volume.ts";
 import type { Session } from "../session.ts";
-import { timeText } from "./back-up-volume.ts";
 import { parseBackupChoice } from "./backup-choice.ts";
 
 export interface FetchRequest {

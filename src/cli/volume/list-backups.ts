@@ -3,9 +3,9 @@ import { ApiError } from "../../client/routes/api-error.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
 import { formatAge, parseTime, shortBackupId } from "../../client/text/units.ts";
 import { backupProgressText, restoreLimitNotes } from "../../client/text/volume-texts.ts";
+import { timeText } from "../../operations/volumes/back-up-volume.ts";
 import { type ListingFlags, printList, type Session } from "../session.ts";
 import { checkFormat } from "../text/list.ts";
-import { timeText } from "./back-up-volume.ts";
 import { printEvenIfIncomplete } from "./incomplete-listing.ts";
 import { verifyNotes } from "./verify-volume.ts";
 

@@ -1,12 +1,16 @@
 import { type Command, Option } from "commander";
 import { escapeControl } from "../../client/text/escape-control.ts";
 import { giveUpHostHelp } from "../../client/text/volume-texts.ts";
+import { nodeRefOf } from "../../operations/nodes/node-ref.ts";
 import { getVolumes } from "../../operations/stacks/volume-calls.ts";
-import { nodeRefOf } from "../input/node-ref.ts";
+import { parseCopy } from "../../operations/volumes/remove-volumes.ts";
+import { withUndoHint } from "../../operations/volumes/undo-hint.ts";
+import {
+  progressLine,
+  waitForTransfer,
+  waitForUsers,
+} from "../../operations/volumes/wait-for-transfer.ts";
 import type { OpenSession, Session, WaitFlags } from "../session.ts";
-import { parseCopy } from "./remove-volumes.ts";
-import { withUndoHint } from "./undo-hint.ts";
-import { progressLine, waitForTransfer, waitForUsers } from "./wait-for-transfer.ts";
 
 interface TransferOptions extends WaitFlags {
   readonly copy?: string | undefined;

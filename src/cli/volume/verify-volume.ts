@@ -2,8 +2,8 @@ import type { BackupStatusJson } from "../../api/wire/volume-backup.ts";
 import { shortBackupId } from "../../client/text/units.ts";
 import { adaptivePollDelay } from "../../operations/pause.ts";
 import { withRetry } from "../../operations/retry-request.ts";
+import { timeText } from "../../operations/volumes/back-up-volume.ts";
 import type { Session, WaitFlags } from "../session.ts";
-import { timeText } from "./back-up-volume.ts";
 import { parseBackupChoice } from "./backup-choice.ts";
 
 export interface VerifyOptions extends WaitFlags {

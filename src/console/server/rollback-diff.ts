@@ -1,7 +1,7 @@
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { field } from "../../base/json-field.ts";
-import { rollbackChanges } from "../../cli/service/rollback-preview.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
+import { rollbackChanges } from "../../operations/services/rollback-preview.ts";
 import { readMask } from "../../operations/stacks/stored-values.ts";
 import { countField, textField } from "./fields.ts";
 import type { JsonCall } from "./route.ts";

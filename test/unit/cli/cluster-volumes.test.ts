@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
 import type { ClusterVolumeJson, TransferJson } from "../../../src/api/wire/cluster-volume.ts";
 import { noNames, taskNotes, taskRows } from "../../../src/cli/output/tasks.ts";
-import { leavingVolumes } from "../../../src/cli/volume/leaving-volumes.ts";
-import { transferOutcome } from "../../../src/cli/volume/wait-for-transfer.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import {
   backupText,
@@ -10,7 +8,9 @@ import {
   transferText,
   volumeNotes,
 } from "../../../src/client/text/volume-texts.ts";
+import { leavingVolumes } from "../../../src/operations/nodes/leaving-volumes.ts";
 import { progressReporter } from "../../../src/operations/progress.ts";
+import { transferOutcome } from "../../../src/operations/volumes/wait-for-transfer.ts";
 import { wireTask } from "../../support/console/wire-objects.ts";
 import { aSession } from "../../support/fakes/session.ts";
 

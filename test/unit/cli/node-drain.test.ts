@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { waitUntilEmpty } from "../../../src/cli/node/node-drain.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import type { NodeStatusInput } from "../../../src/gen/skep/NodeStatus.ts";
+import { waitUntilEmpty } from "../../../src/operations/nodes/await-drain.ts";
 import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
 import { aNode, aTask } from "../../support/fakes/builders.ts";
 import { aSession } from "../../support/fakes/session.ts";

@@ -2,13 +2,14 @@ import { readFile } from "node:fs/promises";
 import { volumeSettingsIn } from "../../../api/syntax/volume-labels.ts";
 import type { NodeJson } from "../../../api/wire/node.ts";
 import { errorMessage, invalidArgument } from "../../../base/errors.ts";
+import { waitUntilEmpty } from "../../../operations/nodes/await-drain.ts";
+import { readLeavingVolumes } from "../../../operations/nodes/leaving-volumes.ts";
+import { nodeRefOf } from "../../../operations/nodes/node-ref.ts";
 import { withRetry } from "../../../operations/retry-request.ts";
 import { warnOfLocalData } from "../../../operations/stacks/find-paths.ts";
 import { listVolumes } from "../../../operations/stacks/volume-calls.ts";
 import { confirm } from "../../input/confirm.ts";
-import { nodeRefOf } from "../../input/node-ref.ts";
 import type { Session } from "../../session.ts";
-import { readLeavingVolumes } from "../../volume/leaving-volumes.ts";
 import { changeNode, readNode, readNodes, setRoleAndWait } from "../change-node.ts";
 import { refreshContext } from "../choose-swarm.ts";
 import {
@@ -21,7 +22,6 @@ import {
 import { callWithTimeout, readDaemon } from "../examine-hosts.ts";
 import { parseLifecycleFlags, type RebootFlags } from "../host-flags.ts";
 import { bootIdFile } from "../host-info.ts";
-import { waitUntilEmpty } from "../node-drain.ts";
 import { NodeLogins } from "../node-logins.ts";
 import { managersAmong } from "../plan-managers.ts";
 import {

@@ -2,13 +2,14 @@ import { drainLabel } from "../../../api/syntax/drain-label.ts";
 import type { ClusterVolumeJson } from "../../../api/wire/cluster-volume.ts";
 import type { NodeJson } from "../../../api/wire/node.ts";
 import { errorMessage } from "../../../base/errors.ts";
+import { waitUntilEmpty } from "../../../operations/nodes/await-drain.ts";
+import { readLeavingVolumes } from "../../../operations/nodes/leaving-volumes.ts";
+import { nodeRefOf } from "../../../operations/nodes/node-ref.ts";
 import { warnOfLocalData } from "../../../operations/stacks/find-paths.ts";
 import { listVolumes } from "../../../operations/stacks/volume-calls.ts";
+import { waitForTransfer } from "../../../operations/volumes/wait-for-transfer.ts";
 import { confirm } from "../../input/confirm.ts";
-import { nodeRefOf } from "../../input/node-ref.ts";
 import type { Session } from "../../session.ts";
-import { readLeavingVolumes } from "../../volume/leaving-volumes.ts";
-import { waitForTransfer } from "../../volume/wait-for-transfer.ts";
 import {
   changeNode,
   readNode,
@@ -22,7 +23,6 @@ import { refreshContext } from "../choose-swarm.ts";
 import { retryUntilTimeout, throwIfProblem, withErrorNote, withHosts } from "../each-host.ts";
 import { callWithTimeout, type ExaminedHost, readDaemon } from "../examine-hosts.ts";
 import { parseLifecycleFlags, type RetireFlags } from "../host-flags.ts";
-import { waitUntilEmpty } from "../node-drain.ts";
 import { NodeLogins } from "../node-logins.ts";
 import {
   managersAmong,

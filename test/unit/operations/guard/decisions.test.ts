@@ -1,7 +1,7 @@
 import type { RouteJson } from "../../../../src/api/wire/route.ts";
 import type { LossJson, UnplacedJson } from "../../../../src/api/wire/swarm-check.ts";
 import { chooseAction } from "../../../../src/operations/guard/choose-action.ts";
-import { drainFindings } from "../../../../src/operations/guard/guard-drain.ts";
+import { drainFindings } from "../../../../src/operations/nodes/guard-drain.ts";
 import { partOf, table } from "../../../support/tables.ts";
 
 const script = { flags: {}, canAsk: false, effect: "harm" } as const;

@@ -1,10 +1,10 @@
+import type { Session, WaitFlags } from "../../cli/session.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
 import { shortBackupId } from "../../client/text/units.ts";
 import { backupProgressText } from "../../client/text/volume-texts.ts";
-import { adaptivePollDelay } from "../../operations/pause.ts";
-import { progressReporter } from "../../operations/progress.ts";
-import { withRetry } from "../../operations/retry-request.ts";
-import type { Session, WaitFlags } from "../session.ts";
+import { adaptivePollDelay } from "../pause.ts";
+import { progressReporter } from "../progress.ts";
+import { withRetry } from "../retry-request.ts";
 
 const pollMs = 300;
 

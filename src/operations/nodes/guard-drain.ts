@@ -3,9 +3,9 @@ import type { GuardFindingJson } from "../../api/wire/guard.ts";
 import type { RouteJson } from "../../api/wire/route.ts";
 import type { LossJson } from "../../api/wire/swarm-check.ts";
 import { fewNames } from "../../base/lists.ts";
+import type { ChangeGuardFlags } from "../guard/choose-action.ts";
+import { reviewFindings } from "../guard/review-findings.ts";
 import type { OperationSession } from "../session.ts";
-import type { ChangeGuardFlags } from "./choose-action.ts";
-import { reviewFindings } from "./review-findings.ts";
 
 type DrainFlags = ChangeGuardFlags & { readonly stopBlocked?: boolean };
 

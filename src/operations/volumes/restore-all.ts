@@ -1,9 +1,9 @@
 import type { TransferStartedJson } from "../../api/wire/cluster-volume.ts";
 import { errorMessage } from "../../base/errors.ts";
+import { formatUserError, type Session } from "../../cli/session.ts";
 import { hasReason } from "../../client/routes/api-error.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
 import { invalid } from "../../project/values/values.ts";
-import { formatUserError, type Session } from "../session.ts";
 import { hostPathDatabaseTexts, lostVolumesInOrder, noBackupText } from "./lost-volumes.ts";
 import {
   type Attempt,

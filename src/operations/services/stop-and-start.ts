@@ -3,39 +3,31 @@ import { parse } from "yaml";
 import type { NodeJson } from "../../api/wire/node.ts";
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
+import { withChangeGuardFlags } from "../../cli/input/guard-flags.ts";
+import { type ProjectFlags, withProjectFlags } from "../../cli/project/open-project.ts";
+import { namesInStack, stackAndServices } from "../../cli/project/stack-and-services.ts";
+import { filterQuery, type OpenSession, type Session } from "../../cli/session.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
-import type { ChangeGuardFlags } from "../../operations/guard/choose-action.ts";
-import { guardShutdown } from "../../operations/guard/guarded-writes.ts";
-import { pause } from "../../operations/pause.ts";
-import { progressReporter } from "../../operations/progress.ts";
-import {
-  defaultTimeout,
-  gracePeriodsOf,
-  parseWaitTimeout,
-} from "../../operations/releases/submit.ts";
-import { withRetry } from "../../operations/retry-request.ts";
-import { getRelease, listReleases } from "../../operations/stacks/release-calls.ts";
-import { listStackServices } from "../../operations/stacks/stack-state.ts";
+import { serviceNameOf } from "../../project/names.ts";
+import type { ChangeGuardFlags } from "../guard/choose-action.ts";
+import { guardShutdown } from "../guard/guarded-writes.ts";
+import { pause } from "../pause.ts";
+import { progressReporter } from "../progress.ts";
+import { defaultTimeout, gracePeriodsOf, parseWaitTimeout } from "../releases/submit.ts";
+import { withRetry } from "../retry-request.ts";
+import { getRelease, listReleases } from "../stacks/release-calls.ts";
+import { listStackServices } from "../stacks/stack-state.ts";
 import {
   awaitOutcome,
   type Observation,
   routesOfServices,
   type WaitLimits,
-} from "../../operations/wait/await-outcome.ts";
-import { convergenceOf } from "../../operations/wait/convergence.ts";
-import { isJob } from "../../operations/wait/evaluate-service.ts";
-import type { ChangeState } from "../../operations/wait/outcome.ts";
-import {
-  isOnlyOnDownNodes,
-  tasksByNode,
-  warnOfUnreachable,
-} from "../../operations/wait/unconfirmed-stops.ts";
-import { serviceNameOf } from "../../project/names.ts";
-import { startOutcome } from "../deploy/start-outcome.ts";
-import { withChangeGuardFlags } from "../input/guard-flags.ts";
-import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
-import { namesInStack, stackAndServices } from "../project/stack-and-services.ts";
-import { filterQuery, type OpenSession, type Session } from "../session.ts";
+} from "../wait/await-outcome.ts";
+import { convergenceOf } from "../wait/convergence.ts";
+import { isJob } from "../wait/evaluate-service.ts";
+import type { ChangeState } from "../wait/outcome.ts";
+import { isOnlyOnDownNodes, tasksByNode, warnOfUnreachable } from "../wait/unconfirmed-stops.ts";
+import { startOutcome } from "./start-outcome.ts";
 
 type Verb = "stop" | "start";
 

@@ -1,9 +1,9 @@
-import { listVolumes } from "../../operations/stacks/volume-calls.ts";
+import { confirm, mayAsk } from "../../cli/input/confirm.ts";
+import type { Session } from "../../cli/session.ts";
+import { parseBackupChoice } from "../../cli/volume/backup-choice.ts";
 import { invalid } from "../../project/values/values.ts";
-import { confirm, mayAsk } from "../input/confirm.ts";
-import { nodeRefOf } from "../input/node-ref.ts";
-import type { Session } from "../session.ts";
-import { parseBackupChoice } from "./backup-choice.ts";
+import { nodeRefOf } from "../nodes/node-ref.ts";
+import { listVolumes } from "../stacks/volume-calls.ts";
 import { parseCopy } from "./remove-volumes.ts";
 import { restoreAllLost } from "./restore-all.ts";
 import {

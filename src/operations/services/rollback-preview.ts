@@ -1,8 +1,8 @@
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
+import type { Session } from "../../cli/session.ts";
 import { compareSpecs } from "../../project/plan/compare-specs.ts";
 import { withCurrentReplicas } from "../../project/plan/plan-stack.ts";
 import { changeLine } from "../../project/plan/print-diff.ts";
-import type { Session } from "../session.ts";
 
 /** The fields that a rollback changes, as `stack diff` prints them. `chosen` replaces the default target. */
 export async function rollbackChanges(

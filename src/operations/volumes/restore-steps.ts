@@ -1,8 +1,8 @@
 import type { RestoreStartedJson } from "../../api/wire/volume-backup.ts";
+import { confirm, mayAsk } from "../../cli/input/confirm.ts";
+import type { Session, WaitFlags } from "../../cli/session.ts";
 import { shortBackupId } from "../../client/text/units.ts";
 import { confirmedQuery } from "../../client/text/volume-texts.ts";
-import { confirm, mayAsk } from "../input/confirm.ts";
-import type { Session, WaitFlags } from "../session.ts";
 import { planLines, timeAndAge } from "./restore-plan.ts";
 
 export interface RestoreOptions extends WaitFlags {

@@ -1,10 +1,10 @@
 import type { ClusterVolumeJson, TransferStartedJson } from "../../api/wire/cluster-volume.ts";
+import type { Session } from "../../cli/session.ts";
 import { transferText } from "../../client/text/volume-texts.ts";
-import { progressReporter } from "../../operations/progress.ts";
-import { awaitOutcome } from "../../operations/wait/await-outcome.ts";
-import type { ChangeState } from "../../operations/wait/outcome.ts";
-import { waitForRestarts } from "../../operations/wait/wait-for-restarts.ts";
-import type { Session } from "../session.ts";
+import { progressReporter } from "../progress.ts";
+import { awaitOutcome } from "../wait/await-outcome.ts";
+import type { ChangeState } from "../wait/outcome.ts";
+import { waitForRestarts } from "../wait/wait-for-restarts.ts";
 
 /** `failed` is the reason why the transfer did not complete. */
 export type TransferOutcome = "waiting" | "done" | { readonly failed: string };

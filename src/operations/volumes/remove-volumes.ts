@@ -1,13 +1,13 @@
 import { isTracked, type RemovedCopyJson } from "../../api/wire/cluster-volume.ts";
 import { failedPrecondition } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
+import { forEachName, type Session } from "../../cli/session.ts";
 import { hasReason, isNotFound } from "../../client/routes/api-error.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
 import { shortId } from "../../client/text/units.ts";
-import { retryFor } from "../../operations/retry-request.ts";
 import { invalid } from "../../project/values/values.ts";
-import { nodeRefOf } from "../input/node-ref.ts";
-import { forEachName, type Session } from "../session.ts";
+import { nodeRefOf } from "../nodes/node-ref.ts";
+import { retryFor } from "../retry-request.ts";
 
 /** How long a node-local volume command waits for the leader. */
 const lookupMsMax = 3_000;

@@ -1,9 +1,9 @@
-import type { ChangeGuardFlags } from "../../operations/guard/choose-action.ts";
-import { guardedWrite } from "../../operations/guard/guarded-writes.ts";
-import { awaitRoutes } from "../../operations/wait/await-outcome.ts";
-import { isJob } from "../../operations/wait/evaluate-service.ts";
-import { waitForService } from "../../operations/wait/wait.ts";
-import { formatUserError, type Session, type WaitFlags } from "../session.ts";
+import { formatUserError, type Session, type WaitFlags } from "../../cli/session.ts";
+import type { ChangeGuardFlags } from "../guard/choose-action.ts";
+import { guardedWrite } from "../guard/guarded-writes.ts";
+import { awaitRoutes } from "../wait/await-outcome.ts";
+import { isJob } from "../wait/evaluate-service.ts";
+import { waitForService } from "../wait/wait.ts";
 
 /** Runs `secret update` and `config update`. Rejects if the update of a service was paused or rolled back. */
 export async function updateFile(

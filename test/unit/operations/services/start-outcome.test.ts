@@ -1,4 +1,4 @@
-import { startOutcome } from "../../../../src/cli/deploy/start-outcome.ts";
+import { startOutcome } from "../../../../src/operations/services/start-outcome.ts";
 import { table } from "../../../support/tables.ts";
 
 const status = { State: "running", Completed: 0, Wanted: 1, GivenUpTaskID: "" };

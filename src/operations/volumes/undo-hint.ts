@@ -1,6 +1,6 @@
 import type { StaleCopyJson } from "../../api/wire/cluster-volume.ts";
-import { getVolumes } from "../../operations/stacks/volume-calls.ts";
-import type { Session, WaitFlags } from "../session.ts";
+import type { Session, WaitFlags } from "../../cli/session.ts";
+import { getVolumes } from "../stacks/volume-calls.ts";
 
 /** Runs `replace`, which replaces a volume's data, then prints the command that brings the previous data back. */
 export async function withUndoHint(

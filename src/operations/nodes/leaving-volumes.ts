@@ -1,6 +1,6 @@
 import { type ClusterVolumeJson, isTracked } from "../../api/wire/cluster-volume.ts";
-import { listVolumes } from "../../operations/stacks/volume-calls.ts";
-import type { Session } from "../session.ts";
+import type { Session } from "../../cli/session.ts";
+import { listVolumes } from "../stacks/volume-calls.ts";
 
 /** The volumes of a drained node. */
 export interface LeavingVolumes {
