@@ -81,6 +81,8 @@ export interface StackValuesJson extends StoredJson {
   /** The number of the current release (the last successful deploy), or 0. */
   readonly Release: number;
   readonly Inputs?: InputsJson;
+  /** Those of the newest release, while none has succeeded. */
+  readonly FailedInputs?: InputsJson;
   /** The compose text of the current release, if that release recorded no inputs. */
   readonly Compose?: string;
   /** Current and previous values, which must be masked in all output. */
@@ -137,7 +139,8 @@ export interface InputsJson extends ProjectInputsJson {
 export interface InputFileJson {
   /**
    * "compose"; "dotenv" for `.env` or an `--env-file`; "env" for another env file; or "other". If a stored release has
-   * files of the kind "dotenv-part", its "dotenv" is their merge.
+   * files of the kind "dotenv-part", its "dotenv" is their merge. "unedited" is the text that a file had before it was
+   * first edited in the console.
    */
   readonly Kind: string;
   /** Relative to the folder. */

@@ -19,11 +19,12 @@ type Declare = (section: Section, name: string, definition?: object) => string;
 
 /**
  * Generates a compose file for the services of a running stack. It declares networks, secrets and configs as external,
- * because a deployment cannot change them, and secret data cannot be read back.
+ * because a deployment cannot change them, and secret data cannot be read back. `textOf` writes each string.
  */
 export function exportStack(
   stack: string,
   state: Pick<StackState, "services" | "networks"> & Partial<StackState>,
+  textOf: (value: string) => string = escapeDollars,
 ): string {
   const prefix = scopedName(stack, "");
   const shortName = (name: string) => (name.startsWith(prefix) ? name.slice(prefix.length) : name);
@@ -53,15 +54,19 @@ export function exportStack(
     );
     return [name, serviceFields(Spec, Object.fromEntries(networks), fileNames, declare)];
   });
-  // "$$" keeps a dollar sign from being read as the start of a variable.
-  const escapeDollars = (_key: unknown, value: unknown) =>
-    typeof value === "string" ? value.split("$").join("$$") : value;
-  return stringify({ services: Object.fromEntries(services), ...sections }, escapeDollars, {
+  const replacer = (_key: unknown, value: unknown) =>
+    typeof value === "string" ? textOf(value) : value;
+  return stringify({ services: Object.fromEntries(services), ...sections }, replacer, {
     lineWidth: 0,
     nullStr: "",
     aliasDuplicateObjects: false,
     compat: "yaml-1.1",
   });
+}
+
+/** "$$" keeps a dollar sign from being read as the start of a variable. */
+export function escapeDollars(text: string): string {
+  return text.split("$").join("$$");
 }
 
 function serviceFields(

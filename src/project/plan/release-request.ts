@@ -5,7 +5,7 @@ import type { StackModel } from "../schema/stack-model.ts";
 import { networkRequests } from "../specs/stack-objects.ts";
 import { changesService, type StackPlan } from "./plan-stack.ts";
 import { inReleaseOrder } from "./release-order.ts";
-import type { BuiltStack } from "./resolve-images.ts";
+import { type BuiltStack, imageOf } from "./resolve-images.ts";
 
 /**
  * The request for a release (one numbered deploy) that executes the plan. `logins` has registry credentials by image.
@@ -26,7 +26,7 @@ export function releaseContent(
       DependsOn: dependsOn.flatMap(({ service, condition }) =>
         condition === undefined ? [] : { Service: service, Condition: condition },
       ),
-      RegistryAuth: logins?.get(image) ?? "",
+      RegistryAuth: logins?.get(image) ?? logins?.get(imageOf(spec)) ?? "",
       BuildKey: images.get(image)?.key ?? "",
     });
   }

@@ -80,8 +80,12 @@ export function withKnownImage(
   // The image label has the name from the compose file, before it was pinned to a digest.
   const deployedName =
     current && when === "edited" ? exportedImageOf(current) : current?.Labels[imageLabel];
-  if (current && deployedName === imageOf(spec)) return withImageOf(spec, current);
-  return when === "never" ? spec : undefined;
+  if (!current || deployedName !== imageOf(spec)) return when === "never" ? spec : undefined;
+  // After `service update --image`, the label names the former image. Correcting only that is no reason for an update.
+  const { [imageLabel]: _, ...others } = spec.Labels;
+  const label = current.Labels[imageLabel];
+  const Labels = label === undefined ? others : { ...others, [imageLabel]: label };
+  return withImageOf({ ...spec, Labels }, current);
 }
 
 /** Whether the service keeps its image, whatever the registry answers. */

@@ -62,6 +62,7 @@ async function values(request: RestRequest, { backend }: RestContext): Promise<R
     ...(response.revision && { Revision: response.revision }),
     Release: response.release,
     ...(response.inputs && { Inputs: inputsJson(response.inputs) }),
+    ...(response.failedInputs && { FailedInputs: inputsJson(response.failedInputs) }),
     ...(response.compose && { Compose: response.compose }),
     Hidden: response.hidden,
   };

@@ -16,13 +16,16 @@ export function variableMethods({ store, readBarrier, clock }: ControlDeps): Var
     async getVariables({ stack }) {
       await readBarrier();
       const view = store.view();
-      const { number = 0, origin } = releasesOf(view, stack).find(hasSucceeded) ?? {};
+      const releases = releasesOf(view, stack);
+      const { number = 0, origin } = releases.find(hasSucceeded) ?? {};
+      const failedInputs = number === 0 && releases[0]?.origin?.inputs;
       return {
         variables: view.get("variables", stack)?.variables ?? [],
         imports: storedImports(view, stack),
         revision: revisionOf(view, stack),
         release: number,
         inputs: origin?.inputs ?? null,
+        ...(failedInputs && { failedInputs }),
         // The compose text is only a fallback, for a release that did not record which variables it used.
         compose: origin?.inputs ? "" : (origin?.compose ?? ""),
         hidden: hiddenOf(view, stack).values,

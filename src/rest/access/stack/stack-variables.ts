@@ -9,7 +9,7 @@ export function stackVariables(cluster: ClusterApi, deployer: Deployer): Partial
     async getVariables({ stack = "" }) {
       if (deployer.mayDeploy(stack)) return await cluster.getVariables({ stack });
       deployer.requireVariables(stack);
-      const { inputs, ...response } = await cluster.getVariables({ stack });
+      const { inputs, failedInputs: _, ...response } = await cluster.getVariables({ stack });
       // With only `env=STACK`, return the variables and env files, and blank out the stack's other deploy inputs.
       const files =
         inputs?.files.filter(({ kind }) => kind.startsWith("dotenv") || kind === "env") ?? [];
