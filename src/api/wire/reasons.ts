@@ -33,3 +33,9 @@ export function isUpdatePaused(service: ServiceJson): boolean {
 export function isRollbackAbandoned({ UpdateStatus }: ServiceJson): boolean {
   return UpdateStatus?.CompletedAt !== undefined && UpdateStatus.Reason?.Kind === "rollback-failed";
 }
+
+/** Whether no update is in progress. */
+export function isSettled(service: ServiceJson): boolean {
+  const endStates = [undefined, "completed", "rollback_completed"];
+  return endStates.includes(service.UpdateStatus?.State) || isRollbackAbandoned(service);
+}

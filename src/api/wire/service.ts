@@ -305,3 +305,14 @@ export interface ServiceUpdateResponseJson {
 export function hasSlots({ Spec: { Mode } }: ServiceJson): boolean {
   return Mode.Replicated !== undefined || Mode.ReplicatedJob !== undefined;
 }
+
+export function isJob({ Mode }: ServiceSpecJson): boolean {
+  return (Mode.ReplicatedJob ?? Mode.GlobalJob) !== undefined;
+}
+
+/** Whether every slot runs, or has done its work and is not restarted. The service must have been read with its status. */
+export function isUp({ Standing }: ServiceJson): boolean {
+  return (
+    Standing !== undefined && (Standing.State === "running" || Standing.Ready >= Standing.Wanted)
+  );
+}

@@ -49,3 +49,7 @@ export interface TaskJson extends ObjectJson {
   JobIteration?: VersionJson;
   Volumes: null;
 }
+
+export function hasEnded({ Status: { State = "new" } }: TaskJson): boolean {
+  return ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"].includes(State);
+}

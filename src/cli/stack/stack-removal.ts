@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
+import { hasEnded } from "../../api/wire/task.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import { hasReason, ignoring } from "../../client/routes/api-error.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
@@ -10,7 +11,6 @@ import { removeReleases } from "../../operations/stacks/release-calls.ts";
 import { listStackServices } from "../../operations/stacks/stack-state.ts";
 import { printRetainedVariables } from "../../operations/stacks/stored-values.ts";
 import { listVolumes } from "../../operations/stacks/volume-calls.ts";
-import { hasEnded } from "../../operations/wait/evaluate-service.ts";
 import {
   isOnlyOnDownNodes,
   tasksByNode,

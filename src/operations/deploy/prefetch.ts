@@ -1,9 +1,9 @@
 import type { ServiceJson } from "../../api/wire/service.ts";
+import { isJob } from "../../api/wire/service.ts";
 import { systemClock } from "../../base/clock.ts";
 import { ResponseCache } from "../../client/connection/response-cache.ts";
 import type { OperationSession } from "../session.ts";
 import { listServicesWithStatus, listStackServices } from "../stacks/stack-state.ts";
-import { isJob } from "../wait/evaluate-service.ts";
 import { observeService } from "../wait/observe.ts";
 
 /**

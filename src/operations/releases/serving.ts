@@ -1,3 +1,4 @@
+import { findOutages, type ServiceOutage } from "../../api/wire/outages.ts";
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import type { Session } from "../../cli/session.ts";
@@ -7,7 +8,6 @@ import { withRetry } from "../retry-request.ts";
 import { Interrupted } from "../session.ts";
 import { listServicesWithStatus } from "../stacks/stack-state.ts";
 import { awaitOutcome, routesOfServices } from "../wait/await-outcome.ts";
-import { findOutages, type ServiceOutage } from "../wait/outages.ts";
 import type { ChangeState, GracePeriods, Outcome } from "../wait/outcome.ts";
 import { warnOfObsoleteTasks } from "../wait/unconfirmed-stops.ts";
 import { warnOfConflicts } from "./file-conflicts.ts";

@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import { parse } from "yaml";
 import type { NodeJson } from "../../api/wire/node.ts";
 import type { ReleaseJson } from "../../api/wire/release.ts";
+import { isJob, isUp } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { withChangeGuardFlags } from "../../cli/input/guard-flags.ts";
 import { type ProjectFlags, withProjectFlags } from "../../cli/project/open-project.ts";
@@ -24,7 +25,6 @@ import {
   type WaitLimits,
 } from "../wait/await-outcome.ts";
 import { convergenceOf } from "../wait/convergence.ts";
-import { isJob } from "../wait/evaluate-service.ts";
 import type { ChangeState } from "../wait/outcome.ts";
 import { isOnlyOnDownNodes, tasksByNode, warnOfUnreachable } from "../wait/unconfirmed-stops.ts";
 import { startOutcome } from "./start-outcome.ts";
@@ -198,10 +198,10 @@ async function waitFor(
       const kind = hasStopped(session, name, tasks, nodes) ? "done" : "working";
       return { change: { kind }, value: undefined };
     }
-    const { isUp, errors } = convergenceOf(service, tasks, nodes);
+    const { errors } = convergenceOf(service, tasks, nodes);
     const state = startOutcome({
       status: service.Standing,
-      isUp: isUp || isJob(service.Spec),
+      isUp: isUp(service) || isJob(service.Spec),
       isAwaited: previousTaskIds !== undefined,
       hasNewTask: tasks.some(({ ID }) => !previousTaskIds?.includes(ID)),
     });

@@ -1,8 +1,8 @@
+import { isJob } from "../../api/wire/service.ts";
 import { formatUserError, type Session, type WaitFlags } from "../../cli/session.ts";
 import type { ChangeGuardFlags } from "../guard/choose-action.ts";
 import { guardedWrite } from "../guard/guarded-writes.ts";
 import { awaitRoutes } from "../wait/await-outcome.ts";
-import { isJob } from "../wait/evaluate-service.ts";
 import { waitForService } from "../wait/wait.ts";
 
 /** Runs `secret update` and `config update`. Rejects if the update of a service was paused or rolled back. */

@@ -1,24 +1,34 @@
 import { isAboutVolume, isPull } from "../../api/syntax/reasons/kinds.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
-import { pullNoteOf, taskReason, updateReason } from "../../api/wire/reasons.ts";
-import { hasSlots, type ServiceJson } from "../../api/wire/service.ts";
+import { isSettled, pullNoteOf, taskReason, updateReason } from "../../api/wire/reasons.ts";
+import { hasSlots, isJob, type ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson, TaskStateJson } from "../../api/wire/task.ts";
+import { must } from "../../base/assert.ts";
 import { truncated } from "../../client/text/units.ts";
-import {
-  currentRunOf,
-  evaluateService,
-  isJob,
-  isSettled,
-  newestBySlot,
-  type ServiceEvaluation,
-} from "./evaluate-service.ts";
 
 /** With more slots than this, they are not listed individually. */
 const linesMax = 20;
 const errorLengthMax = 75;
 
-/** A service's evaluated status, plus the details for its progress display. */
-export interface Convergence extends ServiceEvaluation {
+const stateOrder: readonly TaskStateJson[] = [
+  "new",
+  "pending",
+  "assigned",
+  "accepted",
+  "preparing",
+  "ready",
+  "starting",
+  "running",
+  "complete",
+];
+
+/** The leader's counts for a service, plus the details for its progress display. */
+export interface Convergence {
+  readonly desired: number;
+  /** The number of running slots or, for a job, completed slots. */
+  readonly running: number;
+  /** Every slot or node runs exactly one task, and that task has the current spec. */
+  readonly converged: boolean;
   /** One line for each slot or node; empty when there are more than 20. */
   readonly lines: readonly string[];
   /** The full errors of the slots and nodes whose task does not run, or runs with a problem. */
@@ -39,14 +49,13 @@ export interface Convergence extends ServiceEvaluation {
   readonly rollback: boolean;
 }
 
-/** The progress of a service. `tasks` are those with its current spec. */
+/** The progress of a service that was read with its status. `tasks` are those with its current spec. */
 export function convergenceOf(
   service: ServiceJson,
   tasks: readonly TaskJson[],
   nodes: readonly NodeJson[],
 ): Convergence {
-  const verdict = evaluateService(service, tasks, nodes);
-  const { desired } = verdict;
+  const { Wanted: desired, Ready: running } = must(service.Standing, "the service's status");
   const { tasks: currentTasks, bySlot, goal } = currentRunOf(service, tasks, nodes);
   // A failed task is replaced immediately, so the reason is found in an earlier task of the slot.
   const withErrors = currentTasks.filter((task) => task.Status.Err && !isPull(taskReason(task)));
@@ -61,8 +70,10 @@ export function convergenceOf(
     ({ Status }) => Status.State === "pending" && Status.Err,
   );
   return {
-    ...verdict,
-    lacksOnlyNodes: verdict.running > 0 && verdict.running + pending.length >= desired,
+    desired,
+    running,
+    converged: running >= desired && !(hasSlots(service) && bySlot.size > desired),
+    lacksOnlyNodes: running > 0 && running + pending.length >= desired,
     lines: slots.map(
       ({ label, state, shortError }) => `${label}: ${state}${shortError && `   ${shortError}`}`,
     ),
@@ -120,4 +131,38 @@ function pullsOf(tasks: readonly TaskJson[], nodes: readonly NodeJson[]): string
 function shortErrorOf(task: TaskJson): string {
   const text = task.Status.Err ?? "";
   return isAboutVolume(taskReason(task)) ? text : truncated(text, errorLengthMax);
+}
+
+/**
+ * Returns the tasks (excluding a job's earlier runs), the most advanced task of each slot, and the state that they
+ * should reach.
+ */
+function currentRunOf(service: ServiceJson, all: readonly TaskJson[], nodes: readonly NodeJson[]) {
+  const iteration = service.JobStatus?.JobIteration.Index ?? 0;
+  const tasks = all.filter((task) => (task.JobIteration?.Index ?? 0) === iteration);
+  const goal: TaskStateJson = isJob(service.Spec) ? "complete" : "running";
+  const bySlot = new Map<string, TaskJson>();
+  for (const task of tasks) {
+    const shouldRun = task.DesiredState === "running" || task.DesiredState === "ready";
+    if (goal === "running" && !shouldRun) continue;
+    if (nodes.some(({ ID, Status }) => ID === task.NodeID && Status.State === "down")) continue;
+    const other = bySlot.get(slotOf(service, task));
+    if (other === undefined || progressOf(task) > progressOf(other))
+      bySlot.set(slotOf(service, task), task);
+  }
+  return { tasks, bySlot, goal };
+}
+
+function newestBySlot(service: ServiceJson, tasks: TaskJson[]): Map<string, TaskJson> {
+  const byAge = tasks.toSorted((a, b) => Date.parse(a.CreatedAt) - Date.parse(b.CreatedAt));
+  return new Map(byAge.map((task) => [slotOf(service, task), task]));
+}
+
+function slotOf(service: ServiceJson, task: TaskJson): string {
+  return hasSlots(service) ? String(task.Slot ?? 0) : (task.NodeID ?? task.ID);
+}
+
+/** Higher for a task that is further along. -1 for one that has failed or was shut down. */
+function progressOf(task: TaskJson): number {
+  return stateOrder.indexOf(task.Status.State ?? "new");
 }

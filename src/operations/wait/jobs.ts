@@ -1,7 +1,7 @@
+import { isJob } from "../../api/wire/service.ts";
 import type { Session } from "../../cli/session.ts";
 import type { ServiceStep, StackPlan } from "../../project/plan/plan-stack.ts";
 import { isScheduled } from "../../project/values/skep-labels.ts";
-import { isJob } from "./evaluate-service.ts";
 import { fetchConditionState } from "./wait-for-dependencies.ts";
 
 /**

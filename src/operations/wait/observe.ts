@@ -3,7 +3,7 @@ import { hasReason } from "../../client/routes/api-error.ts";
 import { encodeFilters, type Filters } from "../../client/routes/filters.ts";
 import type { OperationSession } from "../session.ts";
 
-/** Fetches the inputs of `evaluateService`: the service, its up-to-date tasks, and the nodes. */
+/** Fetches the inputs of `convergenceOf`: the service, its up-to-date tasks, and the nodes. */
 export async function observeService(session: OperationSession, serviceId: string) {
   const service = await session.client.services.inspect(serviceId, { status: true });
   const tasks = await listUpToDate(session, { service: [serviceId] });

@@ -1,13 +1,12 @@
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
-import type { TaskJson } from "../../api/wire/task.ts";
+import { hasEnded, type TaskJson } from "../../api/wire/task.ts";
 import { byText } from "../../base/lists.ts";
 import type { RequestExtras } from "../../client/routes/caller.ts";
 import { encodeFilters, type Filters } from "../../client/routes/filters.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
 import { pause } from "../pause.ts";
 import { type OperationSession, warning } from "../session.ts";
-import { hasEnded } from "./evaluate-service.ts";
 import { listUpToDate } from "./observe.ts";
 
 // The reads in this file only lead to warnings, so their failure must not fail a command that has done its work.

@@ -88,16 +88,15 @@ export function evaluateCondition(
   const state = convergenceOf(service, tasks, nodes);
   if (state.failure !== undefined)
     return { failed: state.failure, ...defined({ taskId: updateReason(service)?.taskId }) };
+  const { HasStarted, Completed = 0, GivenUpTaskID } = service.Standing ?? {};
   const isFulfilled = {
-    service_started: state.hasStarted,
-    service_healthy: state.isHealthy,
-    service_completed_successfully: state.hasCompleted,
+    service_started: HasStarted,
+    service_healthy: state.converged && state.settled,
+    service_completed_successfully: Completed >= state.desired,
   }[condition];
   if (isFulfilled) return "fulfilled";
-  // Without the leader's status (`Standing`), failure is only inferred from task counts, which is trusted only when
-  // waiting for completion.
-  const isFinal = service.Standing !== undefined || condition === "service_completed_successfully";
-  if (state.permanentlyFailedTask === undefined || !isFinal) return "waiting";
-  const { ID, Status } = state.permanentlyFailedTask;
+  const failed = tasks.find(({ ID }) => state.settled && ID === GivenUpTaskID);
+  if (failed === undefined) return "waiting";
+  const { ID, Status } = failed;
   return { failed: `task ${ID} failed: ${Status.Err ?? "no reason given"}`, taskId: ID };
 }

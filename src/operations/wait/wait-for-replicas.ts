@@ -1,11 +1,10 @@
 import { isUpdatePaused, updateReason } from "../../api/wire/reasons.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
-import type { TaskJson } from "../../api/wire/task.ts";
+import { hasEnded, type TaskJson } from "../../api/wire/task.ts";
 import { encodeFilters } from "../../client/routes/filters.ts";
 import { progressReporter } from "../progress.ts";
 import type { OperationSession } from "../session.ts";
 import { awaitOutcome, throwUnlessDone } from "./await-outcome.ts";
-import { hasEnded } from "./evaluate-service.ts";
 import { type ChangeState, serviceGraceMs } from "./outcome.ts";
 import { warnOfObsoleteTasks } from "./unconfirmed-stops.ts";
 import { blockedNote } from "./wait.ts";

@@ -1,10 +1,9 @@
-import type { ServiceJson } from "../../api/wire/service.ts";
+import { isJob, isUp, type ServiceJson } from "../../api/wire/service.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
 import { progressReporter } from "../progress.ts";
 import { type OperationSession, warning } from "../session.ts";
 import { awaitOutcome, routesOfServices } from "./await-outcome.ts";
-import { evaluateService, isJob } from "./evaluate-service.ts";
 import { type ChangeState, followUpGraceMs } from "./outcome.ts";
 
 /** A task without a health check runs for a moment even if it crashes on its data. */
@@ -26,7 +25,7 @@ export async function waitForRestarts(
   const observe = async () => {
     const services = (await session.client.services.list({ status: true })).filter(isAffected);
     const awaited = services.filter(isAwaited);
-    const down = awaited.filter((service) => !evaluateService(service).isUp);
+    const down = awaited.filter((service) => !isUp(service));
     upSinceMs = down.length === 0 ? (upSinceMs ?? session.now()) : undefined;
     const isStable = upSinceMs !== undefined && session.now() - upSinceMs >= stableMs;
     const lineOf = (service: ServiceJson) =>
@@ -66,7 +65,7 @@ export function notRunningMessages(
     if (Stopped) return `service ${Spec.Name} stays stopped until "skep stack start" starts it`;
     const cause = Standing.Blocker?.Cause;
     const isReported = cause !== undefined && reported.some((text) => text.startsWith(cause));
-    if (isReported || evaluateService(service).isUp) return [];
+    if (isReported || isUp(service)) return [];
     const problem = Standing.Problem || `service ${Spec.Name} does not run yet`;
     return `${problem}; to see its tasks, run "skep service ps ${Spec.Name}"`;
   });

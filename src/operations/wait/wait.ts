@@ -1,6 +1,6 @@
 import { pauseCommands } from "../../api/syntax/reasons/pause-commands.ts";
 import { isUpdatePaused, updateReason } from "../../api/wire/reasons.ts";
-import type { ServiceJson } from "../../api/wire/service.ts";
+import { isJob, type ServiceJson } from "../../api/wire/service.ts";
 import { isScheduled } from "../../project/values/skep-labels.ts";
 import { progressReporter } from "../progress.ts";
 import { notice, type OperationSession, warning } from "../session.ts";
@@ -11,7 +11,6 @@ import {
   throwUnlessDone,
 } from "./await-outcome.ts";
 import { type Convergence, convergenceOf } from "./convergence.ts";
-import { isJob } from "./evaluate-service.ts";
 import { observeService } from "./observe.ts";
 import { type ChangeState, serviceGraceMs } from "./outcome.ts";
 import { awaitStops, hostnamesOf, type NodeTasks, warnOfUnreachable } from "./unconfirmed-stops.ts";

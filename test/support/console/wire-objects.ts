@@ -1,5 +1,5 @@
 import type { NodeJson } from "../../../src/api/wire/node.ts";
-import type { ServiceJson } from "../../../src/api/wire/service.ts";
+import type { ServiceHealthJson, ServiceJson } from "../../../src/api/wire/service.ts";
 import type { TaskJson, TaskStateJson } from "../../../src/api/wire/task.ts";
 
 const meta = { Version: { Index: 1 }, CreatedAt: "", UpdatedAt: "" };
@@ -14,7 +14,25 @@ export function wireService(RunningTasks = 0): ServiceJson {
   const Mode = { Replicated: { Replicas: 1 } };
   const Spec = { Name: "web", Labels: {}, TaskTemplate: { ForceUpdate: 0 }, Mode };
   const ServiceStatus = { RunningTasks, DesiredTasks: 1, CompletedTasks: 0 };
-  return { ...meta, ID: "web", Spec, Endpoint: {}, ServiceStatus };
+  const Standing = wireStanding(RunningTasks, 1);
+  return { ...meta, ID: "web", Spec, Endpoint: {}, ServiceStatus, Standing };
+}
+
+/** The leader's evaluation of a service that runs `Ready` of `Wanted` tasks. */
+export function wireStanding(Ready: number, Wanted: number): ServiceHealthJson {
+  const shortState = Ready === 0 ? "down" : "degraded";
+  return {
+    State: Ready >= Wanted ? "running" : shortState,
+    Serves: Ready > 0,
+    Wanted,
+    Ready,
+    Completed: 0,
+    HasStarted: Ready > 0,
+    OnSchedule: false,
+    Problem: Ready >= Wanted ? "" : `service web runs ${Ready} of ${Wanted} tasks`,
+    GivenUpTaskID: "",
+    Blocker: null,
+  };
 }
 
 /** A task in slot 1 of "web" on the node "up". Tasks with a higher `order` are newer. */

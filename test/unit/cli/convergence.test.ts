@@ -6,6 +6,7 @@ import { ApiClient } from "../../../src/client/connection/client.ts";
 import { ApiError } from "../../../src/client/routes/api-error.ts";
 import { convergenceOf } from "../../../src/operations/wait/convergence.ts";
 import { waitForService } from "../../../src/operations/wait/wait.ts";
+import { wireStanding } from "../../support/console/wire-objects.ts";
 import { aSession } from "../../support/fakes/session.ts";
 
 const object = { Version: { Index: 1 }, CreatedAt: "", UpdatedAt: "" };
@@ -16,6 +17,7 @@ function aService(Mode: ServiceModeJson, more: Partial<ServiceJson> = {}): Servi
     ID: "svc1",
     Spec: { Name: "web", Labels: {}, TaskTemplate: { ForceUpdate: 0 }, Mode },
     Endpoint: {},
+    Standing: wireStanding(0, Mode.Replicated?.Replicas ?? 1),
     ...more,
   };
 }
@@ -48,119 +50,34 @@ function aNode(ID: string, more: Partial<NodeJson> = {}): NodeJson {
 
 const two = { Replicated: { Replicas: 2 } };
 const nodes = [aNode("node1"), aNode("node2")];
-const constrained = {
-  Name: "web",
-  Labels: {},
-  TaskTemplate: { ForceUpdate: 0, Placement: { Constraints: ["node.id==x"] } },
-};
-const job = { JobStatus: { JobIteration: { Index: 3 } } };
 
 describe("convergence of a service", () => {
-  const cases: {
-    name: string;
-    service: ServiceJson;
-    tasks: TaskJson[];
-    nodes?: NodeJson[];
-    want: [running: number, wanted: number, converged: boolean];
-  }[] = [
-    { name: "no task yet", service: aService(two), tasks: [], want: [0, 2, false] },
-    {
-      name: "one of two runs",
-      service: aService(two),
-      tasks: [aTask(1, "running"), aTask(2, "preparing")],
-      want: [1, 2, false],
-    },
-    {
-      name: "all run",
-      service: aService(two),
-      tasks: [aTask(1, "running"), aTask(2, "running")],
-      want: [2, 2, true],
-    },
+  const running = [aTask(1, "running"), aTask(2, "running")];
+  for (const { name, ready, tasks, want } of [
+    { name: "one of two runs", ready: 1, tasks: running.slice(1), want: false },
+    { name: "all run", ready: 2, tasks: running, want: true },
     {
       name: "a task of before is on its way out",
-      service: aService(two),
-      tasks: [
-        aTask(1, "running"),
-        aTask(2, "running"),
-        aTask(3, "running", { DesiredState: "shutdown" }),
-      ],
-      want: [2, 2, true],
+      ready: 2,
+      tasks: [...running, aTask(3, "running", { DesiredState: "shutdown" })],
+      want: true,
     },
     {
       name: "one too many still runs",
-      service: aService(two),
-      tasks: [aTask(1, "running"), aTask(2, "running"), aTask(3, "running")],
-      want: [3, 2, false],
+      ready: 2,
+      tasks: [...running, aTask(3, "running")],
+      want: false,
     },
     {
       name: "two tasks in a slot count once",
-      service: aService(two),
-      tasks: [aTask(1, "running"), aTask(1, "ready", { ID: "other" }), aTask(2, "running")],
-      want: [2, 2, true],
+      ready: 2,
+      tasks: [...running, aTask(1, "ready")],
+      want: true,
     },
-    {
-      name: "a node is down",
-      service: aService(two),
-      tasks: [aTask(1, "running"), aTask(2, "running", { NodeID: "node2" })],
-      nodes: [aNode("node1"), aNode("node2", { Status: { State: "down" } })],
-      want: [1, 2, false],
-    },
-    {
-      name: "a global service on each node",
-      service: aService({ Global: {} }),
-      tasks: [aTask(0, "running"), aTask(0, "running", { ID: "b", NodeID: "node2" })],
-      want: [2, 2, true],
-    },
-    {
-      name: "a global service, not where nodes are drained",
-      service: aService({ Global: {} }),
-      tasks: [aTask(0, "running")],
-      nodes: [aNode("node1"), aNode("node2", { Spec: { Labels: {}, Availability: "drain" } })],
-      want: [1, 1, true],
-    },
-    {
-      name: "a global service stays on paused nodes",
-      service: aService({ Global: {} }),
-      tasks: [aTask(0, "running"), aTask(0, "running", { ID: "b", NodeID: "node2" })],
-      nodes: [aNode("node1"), aNode("node2", { Spec: { Labels: {}, Availability: "pause" } })],
-      want: [2, 2, true],
-    },
-    {
-      name: "a global service only where its constraints allow",
-      service: aService({}, { Spec: { ...constrained, Mode: { Global: {} } } }),
-      tasks: [aTask(0, "running")],
-      want: [1, 1, true],
-    },
-    {
-      name: "a global job before its first task",
-      service: aService({}, { Spec: { ...constrained, Mode: { GlobalJob: {} } } }),
-      tasks: [],
-      want: [0, 1, false],
-    },
-    {
-      name: "a job, by what is complete in this run of it",
-      service: aService({ ReplicatedJob: { TotalCompletions: 2, MaxConcurrent: 1 } }, job),
-      tasks: [
-        aTask(0, "complete", { JobIteration: { Index: 3 } }),
-        aTask(1, "complete", { JobIteration: { Index: 2 } }),
-        aTask(1, "running", { JobIteration: { Index: 3 } }),
-      ],
-      want: [1, 2, false],
-    },
-    {
-      name: "a job whose first slot was tried on two nodes",
-      service: aService({ ReplicatedJob: { TotalCompletions: 1, MaxConcurrent: 1 } }, job),
-      tasks: [
-        aTask(0, "failed", { ID: "a", NodeID: "node2", JobIteration: { Index: 3 } }),
-        aTask(0, "complete", { JobIteration: { Index: 3 } }),
-      ],
-      want: [1, 1, true],
-    },
-  ];
-  for (const { name, service, tasks, nodes: known = nodes, want } of cases) {
+  ]) {
     it(name, () => {
-      const { running, desired, converged } = convergenceOf(service, tasks, known);
-      assert.deepEqual([running, desired, converged], want);
+      const service = aService(two, { Standing: wireStanding(ready, 2) });
+      assert.equal(convergenceOf(service, tasks, nodes).converged, want);
     });
   }
 
@@ -226,7 +143,10 @@ describe("waiting for a service", () => {
           { Number: 1, IsTarget: true },
         ];
       look += 1;
-      return aService(two, states[Math.min(look - 1, states.length - 1)]);
+      const current = tasks[Math.min(look - 1, tasks.length - 1)] ?? [];
+      const ready = current.filter(({ Status }) => Status.State === "running").length;
+      const state = states[Math.min(look - 1, states.length - 1)];
+      return aService(two, { Standing: wireStanding(ready, 2), ...state });
     };
     const made = aSession({
       client: Object.assign(new ApiClient("unix:///unused"), { get }),

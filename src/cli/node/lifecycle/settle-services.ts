@@ -1,8 +1,8 @@
-import type { ServiceJson } from "../../../api/wire/service.ts";
+import { isSettled } from "../../../api/wire/reasons.ts";
+import { isJob, type ServiceJson } from "../../../api/wire/service.ts";
 import { ignoring } from "../../../client/routes/api-error.ts";
 import { progressReporter } from "../../../operations/progress.ts";
 import { withRetry } from "../../../operations/retry-request.ts";
-import { isJob, isSettled } from "../../../operations/wait/evaluate-service.ts";
 import type { Session } from "../../session.ts";
 import { retryUntilTimeout } from "../each-host.ts";
 import { callWithTimeout } from "../examine-hosts.ts";

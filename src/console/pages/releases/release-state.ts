@@ -1,5 +1,5 @@
+import { findOutages } from "../../../api/wire/outages.ts";
 import type { ReleaseJson } from "../../../api/wire/release.ts";
-import { findOutages } from "../../../operations/wait/outages.ts";
 import type { Cluster } from "../state/cluster.ts";
 import type { Health } from "../state/health.ts";
 

@@ -1,7 +1,6 @@
 import type { ProblemJson } from "../../../api/wire/problem.ts";
 import type { ProxyJson, RouteCertificateJson, RouteJson } from "../../../api/wire/route.ts";
 import type { ServiceJson } from "../../../api/wire/service.ts";
-import { evaluateService } from "../../../operations/wait/evaluate-service.ts";
 import type { Health } from "../state/health.ts";
 import { withProblems } from "../state/problems.ts";
 
@@ -17,7 +16,7 @@ export function routeHealth(
   if (route.Maintenance) return { tone: "busy", text: "maintenance" };
   if (route.Port === 0) return { tone: "good", text: "redirecting" };
   if (route.ServingTasks === 0) return { tone: "bad", text: "no tasks" };
-  if (service && !evaluateService(service).serves) return { tone: "bad", text: "not serving" };
+  if (service?.Standing?.Serves === false) return { tone: "bad", text: "not serving" };
   return withProblems(
     { tone: "good", text: "serving" },
     problems.filter((problem) => concernsRoute(problem, route)),

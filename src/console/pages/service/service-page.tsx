@@ -1,6 +1,6 @@
 import { withAddress } from "../../../api/syntax/port-addresses/address-text.ts";
 import { routesIn, scheduleIn } from "../../../api/syntax/service-labels.ts";
-import { isSettled } from "../../../operations/wait/evaluate-service.ts";
+import { isSettled } from "../../../api/wire/reasons.ts";
 import { Problems } from "../components/problems.tsx";
 import { useServiceHealth } from "../state/use-problems.ts";
 import { usePeriod } from "../time/use-range.ts";

@@ -8,7 +8,6 @@ import { none } from "../components/values.tsx";
 import { href } from "../navigation/location.ts";
 import { Restart } from "../service/replace-tasks.tsx";
 import { serviceHealth } from "../state/health.ts";
-import { useCluster } from "../state/live.ts";
 import { useLoaded } from "../state/use-polled.ts";
 import { clockText } from "../time/clock.ts";
 
@@ -19,11 +18,10 @@ const timeText = (time: string) => clockText(Date.parse(time) / 1000);
 
 /** A card with a stack's jobs. Renders nothing if there are none. */
 export function Jobs({ jobs }: { readonly jobs: readonly ServiceJson[] }) {
-  const { tasks } = useCluster();
   if (jobs.length === 0) return null;
   const columns: Columns<ServiceJson> = {
     Name: ({ ID, Spec }) => <a href={href("services", ID)}>{Spec.Name}</a>,
-    State: (job) => <Status {...serviceHealth(job, tasks)} />,
+    State: (job) => <Status {...serviceHealth(job)} />,
     Schedule: ({ Spec }) => {
       const { cron, timezone } = scheduleIn(Spec.Labels);
       if (cron === undefined) return none;
@@ -35,7 +33,7 @@ export function Jobs({ jobs }: { readonly jobs: readonly ServiceJson[] }) {
     },
     "Next run": ({ JobStatus }) =>
       JobStatus?.NextExecution ? timeText(JobStatus.NextExecution) : none,
-    "Last results": (job) => <Results job={job} state={serviceHealth(job, tasks).text} />,
+    "Last results": (job) => <Results job={job} state={serviceHealth(job).text} />,
     Actions: (job) => <Restart service={job} />,
   };
   return (

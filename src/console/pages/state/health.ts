@@ -6,12 +6,6 @@ import type { NodeJson } from "../../../api/wire/node.ts";
 import { isUpdatePaused, taskReason } from "../../../api/wire/reasons.ts";
 import type { ServiceJson } from "../../../api/wire/service.ts";
 import type { TaskJson } from "../../../api/wire/task.ts";
-import {
-  currentRunOf,
-  evaluateService,
-  newestBySlot,
-} from "../../../operations/wait/evaluate-service.ts";
-import type { Cluster } from "./cluster.ts";
 
 /** The display category of a status, each with its own colour and icon. "busy" also covers warnings. */
 export type Tone = "good" | "busy" | "bad" | "idle";
@@ -59,8 +53,8 @@ export function volumeHealth({ State: text }: ClusterVolumeJson): Health {
   return { tone: text === "ready" ? "good" : "busy", text };
 }
 
-export function serviceHealth(service: ServiceJson, tasks: Cluster["tasks"]): Health {
-  const { UpdateStatus, JobStatus } = service;
+export function serviceHealth(service: ServiceJson): Health {
+  const { UpdateStatus, JobStatus, Standing } = service;
   if (service.Stopped) return { tone: "idle", text: "stopped" };
   // The API reports a permanently failed job as a paused update, so ignore the update status of jobs.
   const update = JobStatus === undefined ? UpdateStatus?.State : undefined;
@@ -69,18 +63,8 @@ export function serviceHealth(service: ServiceJson, tasks: Cluster["tasks"]): He
     return { tone: "bad", text: "rollback paused" };
   if (update === "updating") return { tone: "busy", text: "updating" };
   if (update === "rollback_started") return { tone: "busy", text: "rolling back" };
-  const { state: text, hasFault } = evaluateService(service);
-  if (text === "idle") return lastRunHealth(service, tasks); // a job that is not running
-  if (["starting", "degraded", "no running tasks"].includes(text)) return { tone: "busy", text };
-  if (hasFault) return { tone: "bad", text };
+  const text = Standing?.State ?? "unknown";
+  if (["starting", "degraded"].includes(text)) return { tone: "busy", text };
+  if (Standing?.Problem) return { tone: "bad", text };
   return { tone: text === "running" ? "good" : "idle", text };
-}
-
-// Inspects the tasks, since a job's counters cannot distinguish a failed run from one that has not started.
-function lastRunHealth(job: ServiceJson, tasks: Cluster["tasks"]): Health {
-  const jobTasks = [...tasks.values()].filter(({ ServiceID }) => ServiceID === job.ID);
-  const currentRun = currentRunOf(job, jobTasks, []);
-  const states = [...newestBySlot(job, currentRun.tasks).values()].map(taskHealth);
-  if (states.some(({ tone }) => tone === "busy")) return { tone: "busy", text: "starting" };
-  return states.find(({ tone }) => tone === "bad") ?? { tone: "idle", text: "idle" };
 }

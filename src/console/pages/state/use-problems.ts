@@ -3,7 +3,6 @@ import { useContext } from "preact/hooks";
 import type { ProblemJson } from "../../../api/wire/problem.ts";
 import type { ServiceJson } from "../../../api/wire/service.ts";
 import { type Health, serviceHealth } from "./health.ts";
-import { useCluster } from "./live.ts";
 import { withProblems } from "./problems.ts";
 
 /** Provided by the app shell, which polls the problems once for all components. */
@@ -14,13 +13,12 @@ export function useProblems(): readonly ProblemJson[] {
   return useContext(KnownProblems);
 }
 
-/** Returns a function that derives a service's health from its tasks and problems. */
+/** Returns a function that derives a service's health from its status and problems. */
 export function useServiceHealth(): (service: ServiceJson) => Health {
-  const { tasks } = useCluster();
   const problems = useProblems();
   return (service) =>
     withProblems(
-      serviceHealth(service, tasks),
+      serviceHealth(service),
       problems.filter(({ ObjectID }) => ObjectID === service.ID),
     );
 }

@@ -1,6 +1,5 @@
-import type { ReleaseJson } from "../../api/wire/release.ts";
-import type { ServiceJson } from "../../api/wire/service.ts";
-import { evaluateService } from "./evaluate-service.ts";
+import type { ReleaseJson } from "./release.ts";
+import type { ServiceJson } from "./service.ts";
 
 /** A service of a release that is not serving. `service` is undefined if it was removed. */
 export interface ServiceOutage {
@@ -25,6 +24,6 @@ export function findOutages(
     const service = byName.get(name);
     if (Action === "remove" || runOnce.includes(name) || service?.JobStatus) return [];
     if (service?.Stopped && untouched.includes(name)) return [];
-    return service !== undefined && evaluateService(service).serves ? [] : { name, service };
+    return service?.Standing?.Serves ? [] : { name, service };
   });
 }
