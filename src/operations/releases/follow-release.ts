@@ -1,6 +1,5 @@
 import { isReleaseInProgress, type ReleaseJson } from "../../api/wire/release.ts";
 import { errorMessage } from "../../base/errors.ts";
-import { releaseProgress } from "../../cli/deploy/release-progress.ts";
 import type { Session } from "../../cli/session.ts";
 import { escapeControlInLines } from "../../client/text/escape-control.ts";
 import { Interrupted } from "../session.ts";
@@ -8,6 +7,7 @@ import { getRelease, listReleases } from "../stacks/release-calls.ts";
 import { awaitOutcome, throwUnlessDone } from "../wait/await-outcome.ts";
 import type { ChangeState, GracePeriods } from "../wait/outcome.ts";
 import { warnOfObsoleteTasks } from "../wait/unconfirmed-stops.ts";
+import { releaseProgress } from "./release-progress.ts";
 import { readOutageMessages } from "./serving.ts";
 
 /**

@@ -1,6 +1,6 @@
 import type { ReleaseJson, ReleaseProgressJson } from "../../api/wire/release.ts";
-import { progressReporter } from "../../operations/progress.ts";
-import type { Session } from "../session.ts";
+import type { Session } from "../../cli/session.ts";
+import { progressReporter } from "../progress.ts";
 
 type ReleaseStatus = Pick<ReleaseJson, "Progress" | "Failure">;
 
