@@ -15,6 +15,9 @@ export const closedPipeExitCode = 141;
 
 export const interruptedExitCode = 130;
 
+/** The exit code of diffs and dry runs when something differs. */
+export const changesExitCode = 2;
+
 /**
  * A one-off container command could not be started. Exits with 125, so that scripts can distinguish this from the
  * command itself failing.

@@ -2,11 +2,11 @@ import type { Command } from "commander";
 import { withDropFlag } from "../../operations/checkout/undo-guard.ts";
 import { type DeployFlags, deploy } from "../../operations/deploy/pipeline.ts";
 import { withUpFlags } from "../../operations/project/load-project.ts";
-import { withPruneFlag, withReleaseFlags } from "../../operations/releases/submit.ts";
 import { withDowngradeFlag } from "../input/guard-flags.ts";
 import { withProjectFlags } from "../project/open-project.ts";
 import { collect, type OpenSession } from "../session.ts";
 import { diffSession } from "./diff-json.ts";
+import { withPruneFlag, withReleaseFlags } from "./release-flags.ts";
 
 /** Adds `skep deploy`. */
 export function addDeployCommand(program: Command, open: OpenSession): void {

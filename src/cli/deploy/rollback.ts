@@ -1,6 +1,7 @@
 import { type Command, Option } from "commander";
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import { isReleaseInProgress } from "../../api/wire/release.ts";
+import { awaitSubmitted } from "../../operations/releases/await-submitted.ts";
 import {
   awaitRelease,
   hasMigration,
@@ -10,10 +11,7 @@ import {
 import {
   gracePeriodsOf,
   parseWaitTimeout,
-  showAndAwaitRelease,
   submitRelease,
-  withPruneFlag,
-  withReleaseFlags,
 } from "../../operations/releases/submit.ts";
 import { planRollback } from "../../operations/rollback/plan-rollback.ts";
 import type { RollbackFlags } from "../../operations/rollback/rollback-run.ts";
@@ -26,6 +24,8 @@ import { resolveStackName, withProjectFlags } from "../project/open-project.ts";
 import { defaultStackHelp } from "../project/stack-and-services.ts";
 import type { OpenSession, Session } from "../session.ts";
 import { diffSession } from "./diff-json.ts";
+import { withPruneFlag, withReleaseFlags } from "./release-flags.ts";
+import { releaseSession } from "./show-release.ts";
 
 /** Adds `rollback`, which is a command of both `skep` and `skep stack`. */
 export function addRollback(parent: Command, open: OpenSession): void {
@@ -89,8 +89,10 @@ async function rollback(
     );
   if (to === 0 && isRunning) return await undoRunningDeploy(session, newest, flags);
   const plan = await planRollback({ session, stack, releases, values, flags }, to);
-  const created = await submitRelease(session, stack, plan.request, flags, { to: plan.to });
-  await showAndAwaitRelease(session, created, flags);
+  const created = await submitRelease(releaseSession(session, flags), stack, plan.request, flags, {
+    to: plan.to,
+  });
+  await awaitSubmitted(releaseSession(session, flags), created, flags);
   if (!created.Unchanged) session.print(migrationNote);
 }
 
@@ -109,7 +111,12 @@ async function undoRunningDeploy(
   session.print(`Undoing ${title}, which was being deployed`);
   const ended = flags.detach
     ? undefined
-    : await awaitRelease(session, release, flags.quiet ?? false, gracePeriodsOf(flags));
+    : await awaitRelease(
+        releaseSession(session, flags),
+        release,
+        flags.quiet ?? false,
+        gracePeriodsOf(flags),
+      );
   if (ended) await warnOfObsoleteTasks(session, "stack", release.Stack);
   const stuck = ended?.Progress?.find(({ State }) => State === "failed");
   for (const line of ended ? notRolledBackNotes(ended) : []) session.warn(line);

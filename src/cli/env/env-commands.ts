@@ -2,11 +2,7 @@ import type { Command } from "commander";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { byText } from "../../base/lists.ts";
-import {
-  parseWaitTimeout,
-  retryIfStackChanged,
-  withReleaseFlags,
-} from "../../operations/releases/submit.ts";
+import { parseWaitTimeout, retryIfStackChanged } from "../../operations/releases/submit.ts";
 import { warnIfUnknown } from "../../operations/stacks/object-names.ts";
 import {
   applyChange,
@@ -22,6 +18,7 @@ import { isEnvFile, placeholdersIn, valuesIn } from "../../project/variables/env
 import { withCopiesInStore } from "../../project/variables/migrations/recorded-copies.ts";
 import { removedNames, storedNames } from "../../project/variables/stored-files.ts";
 import { diffSession } from "../deploy/diff-json.ts";
+import { withReleaseFlags } from "../deploy/release-flags.ts";
 import { confirm } from "../input/confirm.ts";
 import { suggestNames } from "../project/name-suggestions.ts";
 import { type ProjectFlags, projectStack, withProjectFlags } from "../project/open-project.ts";

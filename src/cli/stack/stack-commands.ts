@@ -18,11 +18,7 @@ import {
   readComposeFiles,
   readModel,
 } from "../../operations/project/read-files.ts";
-import {
-  changesExitCode,
-  defaultTimeout,
-  type ReleaseFlags,
-} from "../../operations/releases/submit.ts";
+import { defaultTimeout } from "../../operations/releases/submit.ts";
 import { addStopAndStart } from "../../operations/services/stop-and-start.ts";
 import { listReleases, throwIfReleaseInProgress } from "../../operations/stacks/release-calls.ts";
 import { listStackServices } from "../../operations/stacks/stack-state.ts";
@@ -40,6 +36,8 @@ import { parseChoice, parseDuration } from "../../project/values/values.ts";
 import { checkNothingHidden } from "../../project/variables/hidden-texts.ts";
 import { withBuildFlags, withImageFlags } from "../deploy/deploy-command.ts";
 import { type DiffSession, diffSession } from "../deploy/diff-json.ts";
+import type { ReleaseFlags } from "../deploy/release-flags.ts";
+import { changesExitCode } from "../exit-code.ts";
 import { withChangeGuardFlags, withDowngradeFlag } from "../input/guard-flags.ts";
 import { addStackLogs } from "../logs/stack-logs.ts";
 import { jsonOption } from "../output/json-option.ts";

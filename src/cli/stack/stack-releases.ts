@@ -3,16 +3,8 @@ import { isReleaseInProgress } from "../../api/wire/release.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { escapeControlInLines } from "../../client/text/escape-control.ts";
 import { followRelease } from "../../operations/releases/follow-release.ts";
-import {
-  historyColumns,
-  historyRows,
-  manualChangeLines,
-  releaseDetailsText,
-  releaseDiffText,
-  uncomparedText,
-} from "../../operations/releases/release-texts.ts";
+import { releaseDiffText, uncomparedText } from "../../operations/releases/release-texts.ts";
 import { readOutageMessages } from "../../operations/releases/serving.ts";
-import { changesExitCode } from "../../operations/releases/submit.ts";
 import { getRelease, listReleases } from "../../operations/stacks/release-calls.ts";
 import { redactStoredValues } from "../../operations/stacks/stored-values.ts";
 import { awaitRoutes } from "../../operations/wait/await-outcome.ts";
@@ -21,11 +13,19 @@ import { changesBetween } from "../../project/plan/object-changes.ts";
 import { invalid } from "../../project/values/values.ts";
 import type { DiffSession } from "../deploy/diff-json.ts";
 import { addRollback, parseReleaseNumber } from "../deploy/rollback.ts";
+import { releaseSession } from "../deploy/show-release.ts";
+import { changesExitCode } from "../exit-code.ts";
 import { redactDiff, type ValueFlags, withValueFlag } from "../output/redact-values.ts";
 import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { defaultStackHelp, stackAndReleases } from "../project/stack-and-services.ts";
 import { type OpenSession, printList, type Session } from "../session.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";
+import {
+  historyColumns,
+  historyRows,
+  manualChangeLines,
+  releaseDetailsText,
+} from "./history-texts.ts";
 
 /** Adds `skep stack history` and `skep stack rollback`. */
 export function addStackReleases(stack: Command, open: OpenSession): void {
@@ -89,7 +89,7 @@ async function history(
     const release = await getRelease(session, stack, awaited, { isBrief: true });
     if (!isQuiet && isReleaseInProgress(release))
       session.print(`Waiting for release ${awaited} of stack ${stack}`);
-    await followRelease(session, release, isQuiet);
+    await followRelease(releaseSession(session, {}), release, isQuiet);
     await awaitRoutes(session, ({ Stack }) => Stack === stack);
     const caveat = await warnOfObsoleteTasks(session, "stack", stack);
     const outcome = caveat ? `is deployed, but ${caveat}` : "has succeeded";

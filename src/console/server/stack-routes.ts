@@ -4,12 +4,13 @@ import type { StackDraftJson, StackPreviewJson } from "../../api/wire/console-st
 import type { ReleaseRequestJson } from "../../api/wire/release.ts";
 import { decodeText } from "../../base/decode-text.ts";
 import { errorMessage } from "../../base/errors.ts";
+import { releaseSession } from "../../cli/deploy/show-release.ts";
 import { keptFileLines } from "../../cli/output/kept-files.ts";
 import { removeStack } from "../../cli/stack/stack-removal.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
 import { dryRun } from "../../operations/plan/dry-run.ts";
 import { makePlan, readLogins } from "../../operations/plan/make-plan.ts";
-import { showAndAwaitRelease } from "../../operations/releases/submit.ts";
+import { awaitSubmitted } from "../../operations/releases/await-submitted.ts";
 import { createRelease } from "../../operations/stacks/release-calls.ts";
 import { readState } from "../../operations/stacks/stack-state.ts";
 import { readMask } from "../../operations/stacks/stored-values.ts";
@@ -67,7 +68,7 @@ export async function deployDraft(call: SocketCall): Promise<void> {
   const session = sessionOf(call, (line) => socket.send(Buffer.from(`${mask(line)}\n`)));
   const headers = answerHeaders(session, body, setting);
   const created = await createRelease(session, draft.name, release, { isDryRun: false, headers });
-  await showAndAwaitRelease(session, created, {}, { plan });
+  await awaitSubmitted(releaseSession(session, {}), created, {}, { plan });
 }
 
 /** Does what `stack rm` does. */

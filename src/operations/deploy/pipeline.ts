@@ -6,6 +6,8 @@ import type {
 import { normalizeArchitecture } from "../../base/architectures.ts";
 import { inGoUnits } from "../../base/duration.ts";
 import type { DiffSession } from "../../cli/deploy/diff-json.ts";
+import type { ReleaseFlags } from "../../cli/deploy/release-flags.ts";
+import { releaseSession } from "../../cli/deploy/show-release.ts";
 import { keptFileLines } from "../../cli/output/kept-files.ts";
 import { openProject, type Project, type ProjectFlags } from "../../cli/project/open-project.ts";
 import type { Session } from "../../cli/session.ts";
@@ -41,13 +43,8 @@ import { makePlan, readLogins } from "../plan/make-plan.ts";
 import { convertProjectMounts } from "../plan/place-folders.ts";
 import { gitCommitOf, identifyProjectFolder } from "../project/git-commit.ts";
 import { loadProject, type UpFlags } from "../project/load-project.ts";
-import {
-  parseWaitTimeout,
-  type ReleaseFlags,
-  retryIfStackChanged,
-  showAndAwaitRelease,
-  submitRelease,
-} from "../releases/submit.ts";
+import { awaitSubmitted } from "../releases/await-submitted.ts";
+import { parseWaitTimeout, retryIfStackChanged, submitRelease } from "../releases/submit.ts";
 import { withRetry } from "../retry-request.ts";
 import { checkExpiry, checkLifetime, expiryText } from "../stacks/expiries.ts";
 import { createRelease, listReleases, throwIfReleaseInProgress } from "../stacks/release-calls.ts";
@@ -157,7 +154,13 @@ async function runSteps(context: DeployContext): Promise<void> {
   const built = await provideImages(context, inputs);
   const planned = await planRelease(context, inputs, built);
   const guard = undoGuard(checkoutDeploy, built.model);
-  const created = await submitRelease(session, stack, planned.request, flags, { guard });
+  const created = await submitRelease(
+    releaseSession(session, flags),
+    stack,
+    planned.request,
+    flags,
+    { guard },
+  );
   if (!flags.dryRun) await checkoutDeploy.sentFiles?.save();
   await awaitOutcome(context, created, planned, built);
 }
@@ -322,8 +325,8 @@ async function awaitOutcome(
   if (flags.expires && !flags.dryRun) session.print(expiryText(stack, flags.expires));
   if (!created.Unchanged) await warnOfArchitectures(session, built.images);
   const outcome = { plan, untouched: request.Untouched, recentServices: await recentServices };
-  if (await showAndAwaitRelease(session, created, flags, outcome))
-    await printRoutes(session, stack);
+  const { state } = await awaitSubmitted(releaseSession(session, flags), created, flags, outcome);
+  if (state === "serving") await printRoutes(session, stack);
 }
 
 function projectFlagsOf(flags: DeployFlags): ProjectFlags {

@@ -4,7 +4,7 @@ import {
   preserveLabel,
 } from "../../api/syntax/project-files/marks.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
-import { filterQuery } from "../../cli/session.ts";
+import { encodeFilters } from "../../client/routes/filters.ts";
 import { withRetry } from "../retry-request.ts";
 import { type OperationSession, warning } from "../session.ts";
 
@@ -20,7 +20,7 @@ export async function warnOfConflicts(
     ),
   );
   if (writers.length === 0) return;
-  const filters = filterQuery([], {
+  const filters = encodeFilters({
     service: writers.map(({ ID }) => ID),
     "desired-state": ["running"],
   });

@@ -1,21 +1,21 @@
 import { isReleaseInProgress, type ReleaseJson } from "../../api/wire/release.ts";
 import { errorMessage } from "../../base/errors.ts";
-import type { Session } from "../../cli/session.ts";
 import { escapeControlInLines } from "../../client/text/escape-control.ts";
 import { Interrupted } from "../session.ts";
 import { getRelease, listReleases } from "../stacks/release-calls.ts";
 import { awaitOutcome, throwUnlessDone } from "../wait/await-outcome.ts";
 import type { ChangeState, GracePeriods } from "../wait/outcome.ts";
 import { warnOfObsoleteTasks } from "../wait/unconfirmed-stops.ts";
+import type { ReleaseSession } from "./events.ts";
 import { releaseProgress } from "./release-progress.ts";
 import { readOutageMessages } from "./serving.ts";
 
 /**
- * Shows a release's progress until it ends and, if it failed, until its services are rolled back. Rejects if it is
+ * Reports a release's progress until it ends and, if it failed, until its services are rolled back. Rejects if it is
  * blocked. Ctrl-C throws `Interrupted`. Both stop only the waiting, not the release.
  */
 export async function awaitRelease(
-  session: Session,
+  session: ReleaseSession,
   { Stack, Number: number }: ReleaseJson,
   isQuiet: boolean,
   graceMs: GracePeriods = {},
@@ -25,7 +25,7 @@ export async function awaitRelease(
   const waitHint = `\`skep stack history ${Stack} ${number} --wait\` waits for its outcome`;
   const continuesNote = `the cluster goes on with release ${number}\n${waitHint}, and \`skep stack rollback ${Stack} --cancel ${number}\` undoes it`;
   const interrupted = new Interrupted(`interrupted: ${continuesNote}`);
-  session.setUnfinished?.(continuesNote);
+  session.emit({ kind: "following", note: continuesNote });
   const observe = async () => {
     const release = await getRelease(session, Stack, number, { isBrief: true });
     if (!isQuiet) show(release);
@@ -50,7 +50,7 @@ export async function awaitRelease(
 }
 
 async function blockedNote(
-  session: Session,
+  session: ReleaseSession,
   release: ReleaseJson,
   waitHint: string,
   untouched: readonly string[],
@@ -81,14 +81,14 @@ function releaseChange(release: ReleaseJson): ChangeState {
 
 /** Resolves with the finished release, or rejects with a description of its failure. */
 export async function followRelease(
-  session: Session,
+  session: ReleaseSession,
   created: ReleaseJson,
   isQuiet: boolean,
   graceMs?: GracePeriods,
   untouched: readonly string[] = [],
 ): Promise<ReleaseJson> {
   const release = await awaitRelease(session, created, isQuiet, graceMs, untouched);
-  session.setUnfinished?.(release.Failure && `release ${release.Number} has failed`);
+  session.emit({ kind: "ended", release });
   if (release.Failure === undefined) return release;
   await warnOfObsoleteTasks(session, "stack", release.Stack);
   const releases = await listReleases(session, release.Stack).catch(() => []);

@@ -1,6 +1,6 @@
 import type { ReleaseJson, ReleaseProgressJson } from "../../api/wire/release.ts";
-import type { Session } from "../../cli/session.ts";
 import { progressReporter } from "../progress.ts";
+import type { OperationSession } from "../session.ts";
 
 type ReleaseStatus = Pick<ReleaseJson, "Progress" | "Failure">;
 
@@ -8,21 +8,15 @@ type ReleaseStatus = Pick<ReleaseJson, "Progress" | "Failure">;
 const linesMax = 20;
 const stuckMs = 15_000;
 
-/**
- * Returns a function that displays a release's progress. Without a terminal, it prints only each service's outcome and
- * why a service is stuck.
- */
-export function releaseProgress(session: Session): (release: ReleaseStatus) => void {
+/** Returns a function that reports a release's progress. A log gets only each service's outcome, and why one is stuck. */
+export function releaseProgress(session: OperationSession): (release: ReleaseStatus) => void {
   const showProgress = progressReporter(session);
   let firstSeen = new Map<string, { readonly line: string; readonly sinceMs: number }>();
   return ({ Progress: steps = [], Failure }) => {
     const head = Failure ? [`Going back: ${Failure.Message}`] : [];
     const lineOf = (step: ReleaseProgressJson) => stepLine(step, Failure !== undefined);
     const working = steps.filter(({ State }) => State === "working");
-    if (session.terminal) {
-      const shown = steps.length <= linesMax ? steps : working.slice(0, linesMax);
-      return showProgress([...head, ...shown.map(lineOf)]);
-    }
+    const shown = steps.length <= linesMax ? steps : working.slice(0, linesMax);
     const nowMs = session.now();
     const reasons = steps.filter((step) => !hasEnded(step) && step.Note !== "").map(reasonLine);
     firstSeen = new Map(
@@ -35,7 +29,10 @@ export function releaseProgress(session: Session): (release: ReleaseStatus) => v
     const stuckLines = [...firstSeen.values()].flatMap(({ line, sinceMs }) =>
       nowMs - sinceMs >= stuckMs ? line : [],
     );
-    showProgress([...head, ...steps.filter(hasEnded).map(lineOf), ...stuckLines]);
+    showProgress(
+      [...head, ...shown.map(lineOf)],
+      [...head, ...steps.filter(hasEnded).map(lineOf), ...stuckLines],
+    );
   };
 }
 

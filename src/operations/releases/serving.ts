@@ -1,11 +1,10 @@
 import { findOutages, type ServiceOutage } from "../../api/wire/outages.ts";
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
-import type { Session } from "../../cli/session.ts";
 import { escapeControlInLines } from "../../client/text/escape-control.ts";
 import { progressReporter } from "../progress.ts";
 import { withRetry } from "../retry-request.ts";
-import { Interrupted } from "../session.ts";
+import { Interrupted, notice, type OperationSession, warning } from "../session.ts";
 import { listServicesWithStatus } from "../stacks/stack-state.ts";
 import { awaitOutcome, routesOfServices } from "../wait/await-outcome.ts";
 import type { ChangeState, GracePeriods, Outcome } from "../wait/outcome.ts";
@@ -29,11 +28,11 @@ export interface ServingCheckOptions {
 }
 
 /**
- * Prints whether the current release is serving, and resolves with whether all its services are up. Rejects if a
+ * Reports whether the current release is serving, and resolves with whether all its services are up. Rejects if a
  * deployed service is down.
  */
 export async function reportServing(
-  session: Session,
+  session: OperationSession,
   release: ReleaseJson,
   options: ServingCheckOptions,
 ): Promise<boolean> {
@@ -52,9 +51,9 @@ export async function reportServing(
   if (outages.length === 0) {
     // `Standing` is the service's health, as evaluated by the manager.
     for (const { Standing } of unverifiedServices(release, services, options))
-      if (Standing?.Problem) session.warn(escapeControlInLines(Standing.Problem));
+      if (Standing?.Problem) session.emit(warning(escapeControlInLines(Standing.Problem)));
     const warnings = routeWarnings(release, isUnchanged);
-    for (const warning of warnings) session.warn(escapeControlInLines(warning));
+    for (const text of warnings) session.emit(warning(escapeControlInLines(text)));
     const caveats = [
       ...(brokenBefore.length > 0 ? [`tasks of ${brokenBefore.join(", ")} are still broken`] : []),
       ...(warnings.length > 0 ? ["Skep has not seen all its routes work"] : []),
@@ -62,7 +61,9 @@ export async function reportServing(
       ...(caveat ? [caveat] : []),
     ];
     const state = caveats.length > 0 ? `deployed, but ${caveats.join(", and ")}` : "serving";
-    session.print(`${isUnchanged ? "No changes: release" : "Release"} ${title} is ${state}.`);
+    session.emit(
+      notice(`${isUnchanged ? "No changes: release" : "Release"} ${title} is ${state}.`),
+    );
     return true;
   }
   const head = isUnchanged
@@ -75,7 +76,7 @@ export async function reportServing(
   const text = escapeControlInLines(lines.join("\n"));
   if (timeoutMs > 0 && outages.some((outage) => failsDeploy(outage, options)))
     throw new Error(text);
-  session.print(text);
+  session.emit(notice(text));
   return false;
 }
 
@@ -95,7 +96,7 @@ function routeWarnings({ Services }: ReleaseJson, isUnchanged: boolean): string[
 
 /** A sentence for each service that keeps the release from serving now. */
 export async function readOutageMessages(
-  session: Session,
+  session: OperationSession,
   release: ReleaseJson,
   untouched: readonly string[] = [],
 ): Promise<string[]> {
@@ -103,7 +104,7 @@ export async function readOutageMessages(
 }
 
 async function waitUntilSettled(
-  session: Session,
+  session: OperationSession,
   release: ReleaseJson,
   options: ServingCheckOptions,
 ): Promise<{ outcome: Outcome; services: ServiceJson[] }> {
@@ -169,6 +170,6 @@ function outageText({ name, service }: ServiceOutage): string {
   return service.Standing?.Problem || `service ${name} has no running task`;
 }
 
-function readServices(session: Session, { Stack }: ReleaseJson): Promise<ServiceJson[]> {
+function readServices(session: OperationSession, { Stack }: ReleaseJson): Promise<ServiceJson[]> {
   return withRetry(session, () => listServicesWithStatus(session, Stack));
 }

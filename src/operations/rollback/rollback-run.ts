@@ -5,10 +5,10 @@ import type {
 } from "../../api/wire/release.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import type { StackValuesJson } from "../../api/wire/variables.ts";
+import type { ReleaseFlags } from "../../cli/deploy/release-flags.ts";
 import type { ProjectFlags } from "../../cli/project/open-project.ts";
 import type { Session } from "../../cli/session.ts";
 import { onlyAccepting } from "../guard/guarded-writes.ts";
-import type { ReleaseFlags } from "../releases/submit.ts";
 import { createRelease } from "../stacks/release-calls.ts";
 
 export interface RollbackFlags extends ReleaseFlags, ProjectFlags {

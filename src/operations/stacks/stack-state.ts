@@ -1,6 +1,6 @@
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
-import { filterQuery } from "../../cli/session.ts";
+import { encodeFilters } from "../../client/routes/filters.ts";
 import type { StackState } from "../../project/specs/stack-state.ts";
 import type { OperationSession } from "../session.ts";
 
@@ -20,7 +20,7 @@ export async function listStackServices(
   session: OperationSession,
   stack: string,
 ): Promise<ServiceJson[]> {
-  const filters = filterQuery([], { label: [`${stackLabel}=${stack}`] });
+  const filters = encodeFilters({ label: [`${stackLabel}=${stack}`] });
   const services = await session.client.services.list({ filters });
   return services.sort((a, b) => (a.Spec.Name < b.Spec.Name ? -1 : 1));
 }
@@ -30,6 +30,6 @@ export function listServicesWithStatus(
   { client }: OperationSession,
   stack: string,
 ): Promise<ServiceJson[]> {
-  const filters = filterQuery([], { label: [`${stackLabel}=${stack}`] });
+  const filters = encodeFilters({ label: [`${stackLabel}=${stack}`] });
   return client.services.list({ filters, status: true });
 }

@@ -1,9 +1,7 @@
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
-import { filterQuery } from "../../cli/session.ts";
 import { ignoreUnknownRoute } from "../../client/routes/api-error.ts";
+import { encodeFilters, type Filters } from "../../client/routes/filters.ts";
 import type { OperationSession } from "../session.ts";
-
-type FilterValues = Readonly<Record<string, readonly string[]>>;
 
 /** The volumes with this name. There are several if nodes have independent local volumes of that name. */
 export function getVolumes(session: OperationSession, name: string): Promise<ClusterVolumeJson[]> {
@@ -13,8 +11,8 @@ export function getVolumes(session: OperationSession, name: string): Promise<Clu
 /** Lists cluster volumes. Empty with dockerd. */
 export async function listVolumes(
   session: OperationSession,
-  filters: FilterValues,
+  filters: Filters,
 ): Promise<ClusterVolumeJson[]> {
-  const call = session.client.clusterVolumes.list({ filters: filterQuery([], filters) });
+  const call = session.client.clusterVolumes.list({ filters: encodeFilters(filters) });
   return (await call.catch(ignoreUnknownRoute)) ?? [];
 }

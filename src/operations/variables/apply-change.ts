@@ -3,6 +3,9 @@ import { checkEnvTexts, checkVariables } from "../../api/syntax/variables/limits
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { InputsJson, StackValuesJson, VariableChangeJson } from "../../api/wire/variables.ts";
 import type { DiffSession } from "../../cli/deploy/diff-json.ts";
+import type { ReleaseFlags } from "../../cli/deploy/release-flags.ts";
+import { releaseSession } from "../../cli/deploy/show-release.ts";
+import { changesExitCode } from "../../cli/exit-code.ts";
 import { clientName } from "../../client/connection/client-name.ts";
 import {
   differingNames,
@@ -19,12 +22,8 @@ import {
   storedNames,
 } from "../../project/variables/stored-files.ts";
 import { planValues } from "../plan/plan-values.ts";
-import {
-  changesExitCode,
-  type ReleaseFlags,
-  showAndAwaitRelease,
-  submitRelease,
-} from "../releases/submit.ts";
+import { awaitSubmitted } from "../releases/await-submitted.ts";
+import { submitRelease } from "../releases/submit.ts";
 import { listServicesWithStatus } from "../stacks/stack-state.ts";
 import { doneText, editNotes, heldJobNotes, planNotes } from "./change-texts.ts";
 
@@ -98,7 +97,7 @@ export async function applyChange(
       Prune: "none" as const,
       Revision: values.Revision,
     };
-    const created = await submitRelease(session, stack, request, flags);
+    const created = await submitRelease(releaseSession(session, flags), stack, request, flags);
     if (created.Unchanged) {
       session.setUnfinished?.(undefined);
       session.print(`${doneMessage} No service changes.`);
@@ -108,7 +107,7 @@ export async function applyChange(
       const pendingMessage = `The change${ofNames} is stored if release ${created.Release.Number} succeeds.`;
       session.print(flags.dryRun ? doneMessage : pendingMessage);
       for (const text of heldJobNotes(created.Release)) session.warn(text);
-      await showAndAwaitRelease(session, created, flags, { untouched });
+      await awaitSubmitted(releaseSession(session, flags), created, flags, { untouched });
     }
   }
   if (flags.dryRun && changesStore) process.exitCode = changesExitCode;
