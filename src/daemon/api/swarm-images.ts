@@ -1,11 +1,11 @@
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { savedImagesOf } from "../../platform/manager/data/repository/image-snapshots.ts";
 import {
   ClusterImageInventory,
   inventoryNameOf,
 } from "../../platform/manager/images/image-inventory.ts";
 import { resolveTag } from "../../platform/manager/images/resolve-tag.ts";
+import { savedImagesOf } from "../../platform/manager/images/saved/saved-images.ts";
 import type { SwarmBuiltImage, SwarmImages } from "../../rest/backend/swarm-images.ts";
 import type { NodeRunner } from "../cluster/node-runner.ts";
 

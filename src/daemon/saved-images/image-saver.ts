@@ -16,7 +16,6 @@ import {
   imageFile,
   imageTag,
   imageTags,
-  savedImagesOf,
   snapshotsOfImage,
 } from "../../platform/manager/data/repository/image-snapshots.ts";
 import { ClusterImageInventory, canServe } from "../../platform/manager/images/image-inventory.ts";
@@ -24,6 +23,7 @@ import {
   changeSavedImages,
   markImages,
 } from "../../platform/manager/images/saved/record-images.ts";
+import { savedImagesOf } from "../../platform/manager/images/saved/saved-images.ts";
 import { openAtPeer } from "../../platform/worker/images/peer-fetch.ts";
 import { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { IdentitySource } from "../../rpc/credentials.ts";

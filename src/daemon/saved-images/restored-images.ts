@@ -15,11 +15,11 @@ import { imageKey } from "../../model/images/image-key.ts";
 import { repositoryAccess } from "../../platform/manager/data/repository/access.ts";
 import {
   imageFile,
-  savedImagesOf,
   snapshotsOfImage,
 } from "../../platform/manager/data/repository/image-snapshots.ts";
 import { noRepositoryError } from "../../platform/manager/data/repository/no-repository.ts";
 import { markImages } from "../../platform/manager/images/saved/record-images.ts";
+import { savedImagesOf } from "../../platform/manager/images/saved/saved-images.ts";
 import type { OpenImage } from "../../platform/worker/images/image-source.ts";
 import { watchFreeSpace } from "../../platform/worker/volumes/rsync/free-space.ts";
 import { Limiter } from "../../runtime/limiter.ts";

@@ -38,3 +38,9 @@ export interface ControlDeps {
   readonly clock: Clock;
   readonly random: Random;
 }
+
+/** For methods that need parts of the leader's in-memory state. */
+export interface LeaderControlDeps<State> extends ControlDeps {
+  /** Undefined until the leader's loops run. */
+  readonly leader?: () => Partial<State> | undefined;
+}

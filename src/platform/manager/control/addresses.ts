@@ -1,17 +1,20 @@
 import { ClusterError } from "../../../base/errors.ts";
-import type { ControlMethods } from "../../../manager/control/methods.ts";
+import type { ControlMethods, LeaderControlDeps } from "../../../manager/control/methods.ts";
+import type { AddressLoop } from "../floating/address-loop.ts";
 import { checkAddressProbes, parseAddress, withAddress } from "../floating/admit-address.ts";
 import { floatingAddressesOf } from "../floating/choose-holder.ts";
 import { listAddresses } from "../floating/list-addresses.ts";
 import { writeAddresses } from "../floating/write-addresses.ts";
-import type { PlatformControlDeps } from "./deps.ts";
 
 /** Control methods for floating addresses. */
 export function addressMethods({
   store,
   readBarrier,
   leader,
-}: PlatformControlDeps): Pick<ControlMethods, "listAddresses" | "addAddress" | "removeAddress"> {
+}: LeaderControlDeps<{ floating: AddressLoop }>): Pick<
+  ControlMethods,
+  "listAddresses" | "addAddress" | "removeAddress"
+> {
   const list = () => ({ addresses: listAddresses(store.view()) });
   return {
     async listAddresses() {

@@ -14,7 +14,7 @@ import { takeOverAlone } from "../data/handover/take-over.ts";
 import { inheritedState, rememberRemoval } from "../data/managed/removed-services.ts";
 import { checkNotForRepository } from "../data/repository/spec.ts";
 import { appliedVolumesOf, checkChangedDrivers } from "../data/volumes/changed-drivers.ts";
-import { volumeWarnings } from "../data/volumes/spec-warnings.ts";
+import { volumeWarnings } from "../data/volumes/volume-warnings.ts";
 import { compareStates } from "../guard/compare-states.ts";
 import { dataFindings } from "../guard/data-findings.ts";
 import { downgradeFindings } from "../guard/downgrade-findings.ts";

@@ -1,7 +1,9 @@
 import { coreMethods } from "../../../manager/control/local-control.ts";
 import type { ControlMethods } from "../../../manager/control/methods.ts";
+import { pendingRestoreNote } from "../data/auto-restore/describe-outlook.ts";
 import { addressMethods } from "./addresses.ts";
 import { admissions } from "./admissions.ts";
+import { backupMethods } from "./backups.ts";
 import { certificateMethods } from "./certificates.ts";
 import { clockMethods } from "./clock.ts";
 import type { PlatformControlDeps } from "./deps.ts";
@@ -37,7 +39,8 @@ export function createControl(deps: PlatformControlDeps): ControlMethods {
     ...userMethods({ ...deps, admissions }),
     ...certificateMethods(deps),
     ...repositoryMethods(deps),
-    ...volumeMethods(deps),
+    ...volumeMethods(deps, pendingRestoreNote),
+    ...backupMethods(deps),
     ...dryRunMethods(deps),
     ...releaseMethods(deps),
     ...runMethods({ ...deps, admissions }),

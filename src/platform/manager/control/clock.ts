@@ -1,6 +1,6 @@
-import type { ControlMethods } from "../../../manager/control/methods.ts";
+import type { CoreManager } from "../../../manager/additions.ts";
+import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
 import { planReset, writeReset } from "../clocks/plan-reset.ts";
-import type { PlatformControlDeps } from "./deps.ts";
 
 /** Control methods for setting the cluster clock back to the nodes' time. */
 export function clockMethods({
@@ -9,7 +9,10 @@ export function clockMethods({
   clock,
   clusterClock = clock,
   restartLeaderAround = (work) => work(),
-}: PlatformControlDeps): Pick<ControlMethods, "getClockReset" | "resetClock"> {
+}: ControlDeps & Partial<Pick<CoreManager, "clusterClock" | "restartLeaderAround">>): Pick<
+  ControlMethods,
+  "getClockReset" | "resetClock"
+> {
   const planNow = () =>
     planReset(store.view(), { clusterMs: clusterClock.now(), leaderMs: Math.floor(clock.now()) });
   return {

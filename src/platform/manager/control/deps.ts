@@ -1,6 +1,6 @@
 import type { Proxies } from "../../../base/http/choose-proxy.ts";
 import type { CoreManager } from "../../../manager/additions.ts";
-import type { ControlDeps } from "../../../manager/control/methods.ts";
+import type { LeaderControlDeps } from "../../../manager/control/methods.ts";
 import type { NodeRpc } from "../../../manager/dispatcher/node-rpc.ts";
 import type { HostPathQueries } from "../data/volumes/host-path-queries.ts";
 import type { AddressLoop } from "../floating/address-loop.ts";
@@ -9,9 +9,7 @@ import type { Autoscaler } from "../monitoring/autoscaler/autoscaler.ts";
 import type { FrameTables } from "../monitoring/history/time-series/pieces.ts";
 import type { ClusterMetrics } from "../monitoring/metrics/cluster-metrics.ts";
 
-export interface PlatformControlDeps extends ControlDeps {
-  /** Undefined until the leader's loops run. */
-  readonly leader?: () => Partial<LeaderState> | undefined;
+export interface PlatformControlDeps extends LeaderControlDeps<LeaderState> {
   /** Set when `clock` is the host's clock. */
   readonly clusterClock?: CoreManager["clusterClock"];
   readonly restartLeaderAround?: CoreManager["restartLeaderAround"];

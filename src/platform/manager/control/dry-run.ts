@@ -45,7 +45,7 @@ import type { StoreView, Transaction } from "../../../store/store-view.ts";
 import { checkServiceEdit } from "../data/handover/check-edit.ts";
 import { checkChangedDrivers } from "../data/volumes/changed-drivers.ts";
 import { pinForPreview, previewNotes, previewService } from "../data/volumes/preview.ts";
-import { volumeWarnings } from "../data/volumes/spec-warnings.ts";
+import { volumeWarnings } from "../data/volumes/volume-warnings.ts";
 import { restoreWarnings } from "../health/forecast/policy-warnings.ts";
 import { hostOf } from "../health/journal/about.ts";
 import { withNetworks } from "../releases/content.ts";

@@ -1,6 +1,5 @@
 import { ClusterError } from "../../../base/errors.ts";
-import type { ControlMethods } from "../../../manager/control/methods.ts";
-import type { PlatformControlDeps } from "./deps.ts";
+import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
 
 /** Limits concurrent forecasts, because each holds a copy of the store's indexes. */
 const forecastsMax = 8;
@@ -10,7 +9,7 @@ export function forecastMethods({
   store,
   readBarrier,
   clock,
-}: PlatformControlDeps): Pick<ControlMethods, "getForecast"> {
+}: ControlDeps): Pick<ControlMethods, "getForecast"> {
   let running = 0;
   return {
     async getForecast({ node }) {

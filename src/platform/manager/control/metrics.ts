@@ -2,21 +2,21 @@ import { must } from "../../../base/assert.ts";
 import { ClusterError, invalidArgument } from "../../../base/errors.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import { resolve } from "../../../manager/common/resolve.ts";
-import type { ControlMethods } from "../../../manager/control/methods.ts";
+import type { ControlMethods, LeaderControlDeps } from "../../../manager/control/methods.ts";
 import { specName } from "../../../model/object-name.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
 import { hostnameOf } from "../../../model/volumes/copies.ts";
+import type { FrameTables } from "../monitoring/history/time-series/pieces.ts";
 import { queryTimeSeries } from "../monitoring/history/time-series/query-time-series.ts";
 import { recentMeans } from "../monitoring/history/time-series/recent-means.ts";
 import type { ClusterMetrics } from "../monitoring/metrics/cluster-metrics.ts";
 import { currentRows } from "../monitoring/metrics/current-rows.ts";
 import { evaluateService } from "../service-health/evaluate-service.ts";
 import { currentEjections } from "../traffic/ejections.ts";
-import type { PlatformControlDeps } from "./deps.ts";
 
 /** The control methods that read the leader's metrics. */
 export function metricsMethods(
-  deps: PlatformControlDeps,
+  deps: LeaderControlDeps<{ metrics: ClusterMetrics }> & { readonly timeSeries?: FrameTables },
 ): Pick<ControlMethods, "getMetrics" | "getMetricsHistory" | "getCurves"> {
   const leadersMetrics = async (): Promise<ClusterMetrics> => {
     await deps.readBarrier();

@@ -1,7 +1,8 @@
 import { failedPrecondition } from "../../../base/errors.ts";
+import type { Proxies } from "../../../base/http/choose-proxy.ts";
 import type { Webhook } from "../../../gen/skep/Webhook.ts";
 import { required, resolve } from "../../../manager/common/resolve.ts";
-import type { ControlMethods } from "../../../manager/control/methods.ts";
+import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
 import { heldIn, releaseJobsAndAlerts } from "../../../manager/recovery/hold.ts";
 import { toTimestamp } from "../../../model/time.ts";
 import { saveHeartbeatError } from "../health/alerts/heartbeat.ts";
@@ -14,7 +15,6 @@ import {
   requestedProblems,
   silencesOf,
 } from "../health/problems/silences.ts";
-import type { PlatformControlDeps } from "./deps.ts";
 
 type Methods =
   | "resumeSwarm"
@@ -29,7 +29,7 @@ export function problemMethods({
   readBarrier,
   clock,
   proxies,
-}: PlatformControlDeps): Pick<ControlMethods, Methods> {
+}: ControlDeps & { readonly proxies?: Proxies | undefined }): Pick<ControlMethods, Methods> {
   const redactedWebhook = () => {
     const webhook = store.view().cluster()?.webhook;
     if (!webhook) throw noWebhook();

@@ -11,7 +11,6 @@ import { imagesOfRelease, stackOfSpec } from "../../../model/releases.ts";
 import { taskStateOrder } from "../../../model/task-state.ts";
 import { hostnameOf } from "../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../store/store-view.ts";
-import { volumeCommandFor } from "../data/volumes/commands.ts";
 import { FetchTable } from "./fetch-table.ts";
 import {
   architectureOf,
@@ -20,6 +19,7 @@ import {
   imageNamesOf,
   inventoryNameOf,
 } from "./image-inventory.ts";
+import { containersToPullFor } from "./needed-images.ts";
 import { pulledDigestFor } from "./pulled-images.ts";
 import { copiedImages, desiredImageCopies } from "./second-copies.ts";
 import { tagClaims } from "./tag-claims.ts";
@@ -171,6 +171,6 @@ export function authorizeImageRead(view: StoreView, nodeId: string, reference: s
 function receivesVolumeOf(view: StoreView, nodeId: string, reference: string): boolean {
   return [...view.all("volume")]
     .filter(({ transfer }) => transfer?.toNodeId === nodeId)
-    .flatMap(({ id }) => volumeCommandFor(view, id, nodeId)?.receive?.images ?? [])
-    .some((image) => image.reference === reference);
+    .flatMap((volume) => containersToPullFor(view, volume))
+    .some(({ image }) => image === reference);
 }

@@ -1,9 +1,12 @@
+import type { ContainerSpec } from "../../../gen/skep/ContainerSpec.ts";
 import type { HeldImage } from "../../../gen/skep/HeldImage.ts";
+import type { Volume } from "../../../gen/skep/Volume.ts";
 import { imageKey } from "../../../model/images/image-key.ts";
 import { imagesOfSpec } from "../../../model/images/spec-images.ts";
 import { archiveImages } from "../../../model/project-files.ts";
 import { imagesOfRelease } from "../../../model/releases.ts";
 import { atLeast } from "../../../model/task-state.ts";
+import { currentUsersOf } from "../../../model/volumes/tracking.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { imageNamesOf, inventoryNameOf } from "./image-inventory.ts";
 
@@ -23,6 +26,17 @@ export function neededReferences(view: StoreView): Set<string> {
     ...archiveImages(view),
     ...[...view.all("release")].flatMap(imagesOfRelease),
   ]);
+}
+
+/**
+ * The containers whose images the target of a volume's transfer pulls first. That shortens the downtime of a move, and
+ * keeps an automatic restore from dropping writes for a service that cannot start.
+ */
+export function containersToPullFor(view: StoreView, volume: Volume): ContainerSpec[] {
+  const pulls = volume.transfer?.kind === "TRANSFER_MOVE" || volume.transfer?.automatic;
+  return (pulls ? currentUsersOf(volume) : []).flatMap(
+    (name) => view.byName("service", name)?.spec?.task?.container ?? [],
+  );
 }
 
 /** The ids of the given images that are in use. Every node's copy counts, because a task may be scheduled anywhere. */

@@ -2,7 +2,6 @@ import type { HeldImage } from "../../../gen/skep/HeldImage.ts";
 import type { HeldTag } from "../../../gen/skep/HeldTag.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
 import type { NodeDescription } from "../../../gen/skep/NodeDescription.ts";
-import { savedImagesOf } from "../data/repository/image-snapshots.ts";
 import {
   recordCreatedBy,
   recordOfOriginal,
@@ -10,6 +9,7 @@ import {
   reportedTagTimeMs,
   withTagRecords,
 } from "./new-records.ts";
+import { savedImagesOf } from "./saved/saved-images.ts";
 import type { TagContext } from "./tag-claims.ts";
 
 /**

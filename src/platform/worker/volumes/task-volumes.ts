@@ -10,7 +10,6 @@ import { type PlannedVolume, planMounts } from "../../../worker/volumes/plan-mou
 import type { Volumes } from "../../../worker/volumes/volumes.ts";
 import { findUseBlocker, type UseBlocker } from "./commands/use-blocker.ts";
 import type { VolumeAgent } from "./commands/volume-agent.ts";
-import type { NodeLeases } from "./leases/node-leases.ts";
 
 /** How long a task waits for the home copy before it is rejected. A volume command may be about to activate it. */
 const rejectAfterMs = 10_000;
@@ -25,7 +24,7 @@ export interface NeighbourTask {
 export interface TaskVolumesDeps {
   readonly volumes: Volumes;
   readonly agent: Pick<VolumeAgent, "commandsFor" | "waitUntil">;
-  readonly leases?: Pick<NodeLeases, "isValid">;
+  readonly leases?: { isValid(id: string | undefined): boolean | undefined };
   readonly tasks: () => readonly NeighbourTask[];
   readonly clock: Clock;
   readonly log: Logger;

@@ -10,6 +10,7 @@ import { VolumeBackups } from "./backups/volume-backups.ts";
 import type { VolumeAgent } from "./commands/volume-agent.ts";
 import type { VolumePart } from "./commands/volume-part.ts";
 import { Evictions } from "./transfer/evictions.ts";
+import { backupSource } from "./transfer/receive-snapshot.ts";
 import { Transfers } from "./transfer/transfers.ts";
 import type { VolumeSource } from "./transfer/volume-source.ts";
 import { Comparisons } from "./verify/comparisons.ts";
@@ -71,6 +72,7 @@ function createVolumeParts(deps: VolumePartsDeps, session: Session): VolumePart[
   const transfers = new Transfers({
     ...shared,
     log,
+    backups: backupSource({ restic, clock, log, taskImages: sharing.tasks }),
     source: deps.volumeSource,
     address: () => sharing.inventory().address,
     taskImages: sharing.tasks,

@@ -1,19 +1,12 @@
 import type { CompleteSnapshots } from "../../../../base/restic/listing.ts";
 import type { Snapshot } from "../../../../base/restic/output.ts";
 import type { SavedImage } from "../../../../gen/skep/SavedImage.ts";
-import type { StoreView } from "../../../../store/store-view.ts";
 
 /** The tag of image snapshots. Each contains one archive for `skep load` (decision 0095 has the exception). */
 export const imageTag = "skep-image";
 export const imageFile = "image.tar";
 
 const idKey = "id=";
-
-/** The images that the cluster has recorded as needing a backup. */
-export function savedImagesOf(view: Pick<StoreView, "all">): readonly SavedImage[] {
-  const [cluster] = view.all("cluster");
-  return cluster?.savedImages?.images ?? [];
-}
 
 /** The tags of an image's snapshot. */
 export function imageTags(id: string): string[] {

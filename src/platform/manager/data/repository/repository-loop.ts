@@ -16,9 +16,10 @@ import { clockAheadMs, confirmedMs } from "../../../../model/agreed-time.ts";
 import { unusedStagingIds } from "../../../../model/backups/expiry.ts";
 import { timestampMs, toTimestamp } from "../../../../model/time.ts";
 import type { Store } from "../../../../store/store.ts";
+import { savedImagesOf } from "../../images/saved/saved-images.ts";
 import { ownerAccess, repositoryAccess } from "./access.ts";
 import { clusterFile, expiredSnapshots, tagsOf } from "./cluster-snapshots.ts";
-import { expiredImages, imageReferenceTags, savedImagesOf } from "./image-snapshots.ts";
+import { expiredImages, imageReferenceTags } from "./image-snapshots.ts";
 import { clusterBackupKey } from "./passwords.ts";
 import {
   clusterStateDigest,

@@ -3,7 +3,7 @@ import type { Repository } from "../../../../gen/skep/Repository.ts";
 import { swarmIntervalMs } from "../../../../model/backups/swarm-interval.ts";
 import { timestampMs } from "../../../../model/time.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { savedImagesOf } from "./image-snapshots.ts";
+import { savedImagesOf } from "../../images/saved/saved-images.ts";
 
 /** The leader's in-memory scheduling state, which is lost on a leader change. */
 export interface RepositoryScheduleState {

@@ -10,9 +10,10 @@ import { splitKey } from "../../../../manager/dispatcher/assignment-items.ts";
 import { restorePolicyIn } from "../../../../model/backups/backup-labels.ts";
 import { copiesOn, inventoryOf } from "../../../../model/volumes/copies.ts";
 import { isNoopVolumeCommand, noopVolumeCommand } from "../../../../model/volumes/noop-command.ts";
-import { currentUsersOf, servicesNeeding } from "../../../../model/volumes/tracking.ts";
+import { servicesNeeding } from "../../../../model/volumes/tracking.ts";
 import type { StoreEvent } from "../../../../store/objects.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { containersToPullFor } from "../../images/needed-images.ts";
 import { backupCommandFor } from "./backup-command.ts";
 import { evictableTasksOn } from "./foreign-users.ts";
 import { isComparisonPending } from "./newer-writes.ts";
@@ -107,11 +108,6 @@ function receiveCommand(view: StoreView, volume: Volume): ReceiveOrder | null {
     return null;
   const isMove = transfer.kind === "TRANSFER_MOVE";
   const fromNodeId = (isMove ? home : transfer.source)?.nodeId ?? "";
-  // A move pulls the images first, to shorten the downtime of running tasks. An automatic restore needs them too, or it
-  // would drop writes for a service that cannot start.
-  const containers = (isMove || transfer.automatic ? currentUsersOf(volume) : []).flatMap(
-    (name) => view.byName("service", name)?.spec?.task?.container ?? [],
-  );
   return {
     transferId: transfer.id,
     kind: transfer.kind,
@@ -123,7 +119,10 @@ function receiveCommand(view: StoreView, volume: Volume): ReceiveOrder | null {
     snapshotId: transfer.snapshotId,
     ...(transfer.kind === "TRANSFER_RESTORE" &&
       !acceptsMetadataLoss(view.all("node"), volume) && { requiresMetadata: true }),
-    images: containers.map(({ image, registryAuth }) => ({ reference: image, registryAuth })),
+    images: containersToPullFor(view, volume).map(({ image, registryAuth }) => ({
+      reference: image,
+      registryAuth,
+    })),
   };
 }
 

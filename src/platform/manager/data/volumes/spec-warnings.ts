@@ -1,8 +1,6 @@
 import { describeStorage } from "../../../../api/syntax/storage-path.ts";
-import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import { exclusiveFilesOf, secondWriterAdvice } from "../../../../model/database-files.ts";
 import { nameOf } from "../../../../model/object-name.ts";
-import { sameTaskSpec } from "../../../../model/specs/same-specs.ts";
 import { constraintsAllow } from "../../../../model/volumes/allowed-nodes.ts";
 import { nodesWithoutInventory } from "../../../../model/volumes/home-state.ts";
 import { isSingleReplica, type VolumeService } from "../../../../model/volumes/sharing.ts";
@@ -14,11 +12,7 @@ import {
 } from "../../../../model/volumes/tracking.ts";
 import { nodeListText } from "../../../../model/volumes/volume-notes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { dockerWarnings } from "../adoption/docker-warnings.ts";
-import { backupWarnings, databaseBackupWarnings } from "./backup-warnings.ts";
 import { canMoveForDeploy } from "./deploy-moves.ts";
-import { optionWarnings } from "./option-warnings.ts";
-import { pinnedReplicaWarnings, replicaWarnings } from "./replica-warnings.ts";
 import { volumeFor } from "./users.ts";
 
 /** A separate volume that a service gets, with different data than other services see under that name. */
@@ -29,30 +23,7 @@ export interface DuplicateVolume {
   readonly warning: string;
 }
 
-/** All warnings about the volumes of a service spec. `view` must not contain the new spec yet. */
-export function volumeWarnings(
-  view: StoreView,
-  service: VolumeService,
-  before: ServiceSpec | null,
-): string[] {
-  const isSame =
-    sameTaskSpec(before?.task, service.spec?.task) &&
-    before?.update?.order === service.spec?.update?.order;
-  return [
-    ...replicaWarnings(view, service, before),
-    ...pinnedReplicaWarnings(view, service, before),
-    ...(isSame ? [] : startFirstWarnings(view, service)),
-    ...duplicateVolumesOf(view, service).map(({ warning }) => warning),
-    ...moveWarnings(view, service),
-    ...optionWarnings(view, service),
-    ...backupWarnings(view, service),
-    ...(isSame ? [] : databaseBackupWarnings(view, service)),
-    ...missingInventoryWarnings(view, service),
-    ...(isSame ? [] : dockerWarnings([...view.all("node")], service)),
-  ];
-}
-
-function startFirstWarnings(view: StoreView, service: VolumeService): string[] {
+export function startFirstWarnings(view: StoreView, service: VolumeService): string[] {
   if (service.spec?.update?.order !== "START_FIRST") return [];
   const files = exclusiveFilesOf(service.spec);
   if (files !== undefined)
@@ -83,7 +54,7 @@ export function duplicateVolumesOf(view: StoreView, service: VolumeService): Dup
   });
 }
 
-function moveWarnings(view: StoreView, service: VolumeService): string[] {
+export function moveWarnings(view: StoreView, service: VolumeService): string[] {
   const serviceName = nameOf(service);
   return trackedVolumesOf(view, service, taskOfSlot(service, 1)).flatMap(({ name }) => {
     const volume = volumeFor(view, service, name);
@@ -98,7 +69,7 @@ function moveWarnings(view: StoreView, service: VolumeService): string[] {
   });
 }
 
-function missingInventoryWarnings(view: StoreView, service: VolumeService): string[] {
+export function missingInventoryWarnings(view: StoreView, service: VolumeService): string[] {
   return trackedVolumesOf(view, service, taskOfSlot(service, 1)).flatMap(({ name }) => {
     const nodes = nodesWithoutInventory(view.all("node"));
     if (nodes.length === 0 || view.volumesNamed(name).length > 0) return [];

@@ -7,13 +7,13 @@ import { imagesOfSpec } from "../../../../model/images/spec-images.ts";
 import { archiveImagesOfTask } from "../../../../model/project-files.ts";
 import { hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { savedImagesOf } from "../../data/repository/image-snapshots.ts";
 import {
   architectureOf,
   ClusterImageInventory,
   type ImageOnNode,
   inventoryNameOf,
 } from "../../images/image-inventory.ts";
+import { savedImagesOf } from "../../images/saved/saved-images.ts";
 import { clusterOnlyImages } from "../../images/second-copies.ts";
 import { addHostCommand, serviceDisplayName } from "./remedy-text.ts";
 

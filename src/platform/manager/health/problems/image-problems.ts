@@ -3,7 +3,7 @@ import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { SavedImage } from "../../../../gen/skep/SavedImage.ts";
 import { imagesOfSpec } from "../../../../model/images/spec-images.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { savedImagesOf } from "../../data/repository/image-snapshots.ts";
+import { savedImagesOf } from "../../images/saved/saved-images.ts";
 import { problemOf, swarmSubject } from "./problem.ts";
 
 /** Reports images that a restore from backup would lack. Omits the error text, which only administrators may see. */

@@ -4,8 +4,8 @@ import type { LocateImageRequest } from "../../../../gen/skep/LocateImageRequest
 import type { LocateImageResponse } from "../../../../gen/skep/LocateImageResponse.ts";
 import type { SavedImage } from "../../../../gen/skep/SavedImage.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { savedImagesOf } from "../../data/repository/image-snapshots.ts";
 import { architectureOf } from "../image-inventory.ts";
+import { savedImagesOf } from "./saved-images.ts";
 
 /**
  * Starts restoring an image from the backup repository. Returns the peer to fetch it from, or undefined until it is

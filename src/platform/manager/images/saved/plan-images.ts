@@ -1,11 +1,11 @@
 import type { SavedImage } from "../../../../gen/skep/SavedImage.ts";
 import { imageKey } from "../../../../model/images/image-key.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { savedImagesOf } from "../../data/repository/image-snapshots.ts";
 import { canServe } from "../image-inventory.ts";
 import { neededReferences } from "../needed-images.ts";
 import { clusterOnlyImages } from "../second-copies.ts";
 import { type TagContext, tagClaims, tagsOnNodes } from "../tag-claims.ts";
+import { savedImagesOf } from "./saved-images.ts";
 
 type Context = TagContext & { readonly view: StoreView };
 

@@ -3,9 +3,9 @@ import type { SavedImage } from "../../../../gen/skep/SavedImage.ts";
 import type { SavedImages } from "../../../../gen/skep/SavedImages.ts";
 import { type Reconciler, restAfter } from "../../../../store/reconcile-loop.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
-import { savedImagesOf } from "../../data/repository/image-snapshots.ts";
 import { ClusterImageInventory } from "../image-inventory.ts";
 import { planImages } from "./plan-images.ts";
+import { savedImagesOf } from "./saved-images.ts";
 
 const tables = ["cluster", "node", "service", "release", "secret"];
 

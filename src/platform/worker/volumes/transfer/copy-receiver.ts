@@ -2,22 +2,27 @@ import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { ClusterError, errorMessage, isClusterError } from "../../../../base/errors.ts";
-import { isUnavailable } from "../../../../base/restic/failure.ts";
 import type { ReceiveOrder } from "../../../../gen/skep/ReceiveOrder.ts";
 import type { TransferReport } from "../../../../gen/skep/TransferReport.ts";
 import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
-import type { RestoreDeps } from "../backups/restore-snapshot.ts";
 import type { PartDeps } from "../commands/volume-part.ts";
 import type { IncomingCopy } from "./incoming-copy.ts";
 import { receiveClone } from "./receive-clone.ts";
 import { fetchSourceMetadata, type ReceiveMoveDeps, receiveMove } from "./receive-move.ts";
-import { receiveSnapshot } from "./receive-snapshot.ts";
 
 /** Failure messages are truncated, because they are stored in Raft. */
 const failureLengthMax = 500;
 const progressEveryMs = 2_000;
 
-export type CopyReceiverDeps = PartDeps & ReceiveMoveDeps & RestoreDeps;
+/** Fills incoming copies from backups. */
+export interface BackupSource {
+  /** Resolves with the metadata that the restore has lost, if any. */
+  receive(incoming: IncomingCopy): Promise<string | undefined>;
+  /** Whether an error of `receive` is the repository's, so that no other backup would do better. */
+  isUnavailable(error: unknown): boolean;
+}
+
+export type CopyReceiverDeps = PartDeps & ReceiveMoveDeps & { readonly backups: BackupSource };
 
 /**
  * Receives one volume copy. Failures are not retried here: the leader cancels the transfer, and may start a new one.
@@ -105,7 +110,7 @@ export class CopyReceiver {
     if (kind === "TRANSFER_MOVE") {
       await receiveMove(incoming, () => this.#markDone(incoming.signal), this.#deps);
     } else if (kind === "TRANSFER_RESTORE") {
-      const loss = await receiveSnapshot(incoming, this.#deps);
+      const loss = await this.#deps.backups.receive(incoming);
       if (loss) this.#report = { ...this.#report, metadataLoss: loss.slice(0, failureLengthMax) };
     } else if (kind === "TRANSFER_CLONE") {
       await receiveClone(incoming, this.#deps);
@@ -145,7 +150,7 @@ export class CopyReceiver {
       failure,
       ...(isDataLoss && { isDataLoss }),
       ...(loss && { metadataLoss: String(loss).slice(0, failureLengthMax) }),
-      ...(isUnavailable(error) && { isRepositoryUnavailable: true }),
+      ...(this.#deps.backups.isUnavailable(error) && { isRepositoryUnavailable: true }),
     });
   }
 

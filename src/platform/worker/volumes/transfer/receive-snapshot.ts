@@ -2,17 +2,25 @@ import { mkdir } from "node:fs/promises";
 import { runCommand } from "../../../../base/command.ts";
 import { ClusterError } from "../../../../base/errors.ts";
 import type { Logger } from "../../../../base/log.ts";
+import { isUnavailable } from "../../../../base/restic/failure.ts";
 import { type RestoreDeps, restoreSnapshot } from "../backups/restore-snapshot.ts";
 import { checkFreeSpace, watchFreeSpace } from "../rsync/free-space.ts";
+import type { BackupSource } from "./copy-receiver.ts";
 import type { IncomingCopy } from "./incoming-copy.ts";
 import { obtainImages, type ReceiveMoveDeps } from "./receive-move.ts";
 
 const clearTimeoutMs = 30 * 60_000;
 
+type SourceDeps = RestoreDeps & Pick<ReceiveMoveDeps, "taskImages"> & { readonly log: Logger };
+
+export function backupSource(deps: SourceDeps): BackupSource {
+  return { receive: (incoming) => receiveSnapshot(incoming, deps), isUnavailable };
+}
+
 /** Runs a restore from scratch, and aborts it before the disk fills up. Returns which metadata it has lost. */
 export async function receiveSnapshot(
   { receive, ...incoming }: IncomingCopy,
-  deps: RestoreDeps & Pick<ReceiveMoveDeps, "taskImages"> & { readonly log: Logger },
+  deps: SourceDeps,
 ): Promise<string | undefined> {
   const { folder, workFolder } = incoming;
   await mkdir(workFolder, { recursive: true, mode: 0o700 });

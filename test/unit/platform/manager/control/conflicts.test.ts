@@ -171,6 +171,7 @@ describe("the prune of volumes", () => {
       seed("volume", aVolume());
       const { copies } = await volumeMethods(
         partOf({ store, clock, readBarrier: async () => {}, random: seededRandom(1) }),
+        () => undefined,
       ).pruneVolumes({ all: true, dryRun: isTrial });
       assert.equal(copies?.length, 1);
       assert.deepEqual(

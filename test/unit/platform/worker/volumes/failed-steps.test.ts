@@ -4,6 +4,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { silentLogger } from "../../../../../src/base/log.ts";
 import type { Snapshot } from "../../../../../src/base/restic/output.ts";
+import type { Restic } from "../../../../../src/base/restic/restic.ts";
 import type { ReceiveOrder } from "../../../../../src/gen/skep/ReceiveOrder.ts";
 import type { VolumeOrder, VolumeOrderInput } from "../../../../../src/gen/skep/VolumeOrder.ts";
 import {
@@ -17,6 +18,7 @@ import {
   CopyReceiver,
   type CopyReceiverDeps,
 } from "../../../../../src/platform/worker/volumes/transfer/copy-receiver.ts";
+import { backupSource } from "../../../../../src/platform/worker/volumes/transfer/receive-snapshot.ts";
 import { messageCodec } from "../../../../../src/rpc/load-proto.ts";
 import type { Copy } from "../../../../../src/worker/volumes/copies/copy.ts";
 import { FakeClock } from "../../../../support/fakes/fake-clock.ts";
@@ -45,6 +47,10 @@ async function receiveCopy(
     images,
     ...given,
   });
+  const taskImages = partOf<CopyReceiverDeps["taskImages"]>({
+    obtain: steps.step("fetch the image"),
+  });
+  const clock = new FakeClock();
   const reported = new AbortController();
   const receiver: CopyReceiver = new CopyReceiver(
     receive,
@@ -60,24 +66,29 @@ async function receiveCopy(
         verifyMove: steps.step("verify"),
         syncFileSystemOf: steps.step("sync"),
       },
-      restic: {
-        maintenance: { snapshotIds: async () => snapshots.map(({ id }) => id) },
-        snapshots: async () => snapshots,
-        supportsSparseRestore: async () => true,
-        // A restore that fails leaves some of the files behind.
-        restore(_access, { target }) {
-          mkdirSync(join(target, dataEntry));
-          return steps.step("restore")();
-        },
-      },
-      taskImages: { obtain: steps.step("fetch the image") },
+      backups: backupSource({
+        restic: partOf<Restic>({
+          maintenance: { snapshotIds: async () => snapshots.map(({ id }) => id) },
+          snapshots: async () => snapshots,
+          supportsSparseRestore: async () => true,
+          // A restore that fails leaves some of the files behind.
+          restore(_access, { target }) {
+            mkdirSync(join(target, dataEntry));
+            return steps.step("restore")();
+          },
+        }),
+        taskImages,
+        clock,
+        log: silentLogger,
+      }),
+      taskImages,
       openPeers: () => partOf({ stop() {} }),
       reportNow() {
         const { isDone, failure } = receiver.report;
         if (isDone) steps.note(done);
         if (isDone || failure !== "") reported.abort();
       },
-      clock: new FakeClock(),
+      clock,
       log: silentLogger,
     }),
   );

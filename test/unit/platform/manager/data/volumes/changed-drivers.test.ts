@@ -7,7 +7,7 @@ import type { VolumeOptionsInput } from "../../../../../../src/gen/skep/VolumeOp
 import { createTask } from "../../../../../../src/manager/orchestrator/new-task.ts";
 import { optionsDigestOf } from "../../../../../../src/model/volumes/driver-options.ts";
 import { checkChangedDrivers } from "../../../../../../src/platform/manager/data/volumes/changed-drivers.ts";
-import { volumeWarnings } from "../../../../../../src/platform/manager/data/volumes/spec-warnings.ts";
+import { volumeWarnings } from "../../../../../../src/platform/manager/data/volumes/volume-warnings.ts";
 import { aService, aServiceSpec, aTask } from "../../../../../support/fakes/builders.ts";
 import {
   aHolder,

@@ -10,7 +10,7 @@ import { backupWarnings } from "../../../../../../src/platform/manager/data/volu
 import { checkChangedDrivers } from "../../../../../../src/platform/manager/data/volumes/changed-drivers.ts";
 import { HostPathQueries } from "../../../../../../src/platform/manager/data/volumes/host-path-queries.ts";
 import { optionWarnings } from "../../../../../../src/platform/manager/data/volumes/option-warnings.ts";
-import { volumeWarnings } from "../../../../../../src/platform/manager/data/volumes/spec-warnings.ts";
+import { volumeWarnings } from "../../../../../../src/platform/manager/data/volumes/volume-warnings.ts";
 import { FakeClock } from "../../../../../support/fakes/fake-clock.ts";
 import {
   aHolder,

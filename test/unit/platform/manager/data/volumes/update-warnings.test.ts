@@ -5,7 +5,7 @@ import type { Volume, VolumeInput } from "../../../../../../src/gen/skep/Volume.
 import { noRepositoryText } from "../../../../../../src/platform/manager/data/repository/no-repository.ts";
 import { backupWarnings } from "../../../../../../src/platform/manager/data/volumes/backup-warnings.ts";
 import { appliedVolumesOf } from "../../../../../../src/platform/manager/data/volumes/changed-drivers.ts";
-import { volumeWarnings } from "../../../../../../src/platform/manager/data/volumes/spec-warnings.ts";
+import { volumeWarnings } from "../../../../../../src/platform/manager/data/volumes/volume-warnings.ts";
 import {
   aHolder,
   aHost,
