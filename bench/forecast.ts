@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { systemClock } from "../src/base/clock.ts";
 import { featureNames } from "../src/model/features/features.ts";
-import { forecast } from "../src/platform/manager/health/forecast/forecast.ts";
+import { forecast } from "../src/platform/problems/manager/risks/forecast.ts";
 import type { StoreView } from "../src/store/store-view.ts";
 import {
   aCluster,

@@ -7,7 +7,7 @@ import type { TaskState } from "../src/gen/skep/TaskState.ts";
 import type { TaskStatus } from "../src/gen/skep/TaskStatus.ts";
 import { isTerminal, taskStateOrder } from "../src/model/task-state.ts";
 import { toTimestamp } from "../src/model/time.ts";
-import { UsageMeter } from "../src/platform/worker/metrics/usage-meter.ts";
+import { UsageMeter } from "../src/platform/monitoring/worker/metrics/usage-meter.ts";
 import { ChannelPool } from "../src/rpc/channel-pool.ts";
 import type { TlsIdentity } from "../src/rpc/credentials.ts";
 import { messageCodec } from "../src/rpc/load-proto.ts";

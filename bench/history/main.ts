@@ -11,13 +11,13 @@ import { promisify } from "node:util";
 import { silentLogger } from "../../src/base/log.ts";
 import { systemRandom } from "../../src/base/random.ts";
 import { usageIntervalMs } from "../../src/model/usage.ts";
-import { tables } from "../../src/platform/manager/monitoring/history/store/tables.ts";
-import { queryTimeSeries } from "../../src/platform/manager/monitoring/history/time-series/query-time-series.ts";
+import { tables } from "../../src/platform/monitoring/manager/history/store/tables.ts";
+import { queryTimeSeries } from "../../src/platform/monitoring/manager/history/time-series/query-time-series.ts";
 import {
   stepStartMs,
   tiers,
-} from "../../src/platform/manager/monitoring/history/time-series/tiers.ts";
-import { TimeSeriesRecorder } from "../../src/platform/manager/monitoring/history/time-series/time-series-recorder.ts";
+} from "../../src/platform/monitoring/manager/history/time-series/tiers.ts";
+import { TimeSeriesRecorder } from "../../src/platform/monitoring/manager/history/time-series/time-series-recorder.ts";
 import { loneRecord } from "../../test/support/history/made-up-days.ts";
 import { median } from "../median.ts";
 import { runBench } from "../run-bench.ts";

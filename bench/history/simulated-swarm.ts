@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { MetricName } from "../../src/api/syntax/metric-definitions.ts";
-import type { Reading, Subject } from "../../src/platform/manager/monitoring/metrics/reading.ts";
+import type { Reading, Subject } from "../../src/platform/monitoring/manager/metrics/reading.ts";
 
 const sums: MetricName[] = [
   "cpu",

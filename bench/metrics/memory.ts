@@ -2,7 +2,7 @@ import { must } from "../../src/base/assert.ts";
 import { newId } from "../../src/base/ids.ts";
 import type { Task } from "../../src/gen/skep/Task.ts";
 import { usageIntervalMs } from "../../src/model/usage.ts";
-import { ClusterMetrics } from "../../src/platform/manager/monitoring/metrics/cluster-metrics.ts";
+import { ClusterMetrics } from "../../src/platform/monitoring/manager/metrics/cluster-metrics.ts";
 import { aNode, aService, aTask } from "../../test/support/fakes/builders.ts";
 import { settle } from "../../test/support/fakes/fake-clock.ts";
 import { createBareStore, type MemoryStore } from "../../test/support/fakes/memory-proposer.ts";

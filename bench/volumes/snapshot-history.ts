@@ -1,7 +1,7 @@
 import { createHash, randomUUID } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { dataTags, receiptTags } from "../../src/model/backups/backup-series.ts";
+import { dataTags, receiptTags } from "../../src/platform/backups/model/backup-series.ts";
 import { encrypt } from "../../test/support/volumes/cheap-key.ts";
 
 const minuteMs = 60_000;

@@ -10,8 +10,14 @@ import type { Logger } from "../base/log.ts";
 import { systemRandom } from "../base/random.ts";
 import { readText } from "../base/read-text.ts";
 import { hostFindings } from "../doctor/host-findings.ts";
-import { ManagerPlatform, type ManagerPlatformDeps } from "../platform/manager/manager-platform.ts";
-import { type NodePlatformDeps, openNodePlatform } from "../platform/worker/node-platform.ts";
+import {
+  ManagerPlatform,
+  type ManagerPlatformDeps,
+} from "../platform/wiring/manager/manager-platform.ts";
+import {
+  type NodePlatformDeps,
+  openNodePlatform,
+} from "../platform/wiring/worker/node-platform.ts";
 import { RestApp } from "../rest/app.ts";
 import { RestServer } from "../rest/server.ts";
 import { stopAll } from "../runtime/stop-all.ts";

@@ -1,5 +1,5 @@
 import type { FileStep } from "../base/user-paths/file-step.ts";
-import { volumeFilesStep } from "../platform/worker/relay/volume-files.ts";
+import { volumeFilesStep } from "../platform/exec/worker/volume-files.ts";
 import { readStep, statStep, writeStep } from "../worker/containers/remote-files.ts";
 import { volumeStep } from "../worker/volumes/use-volume.ts";
 

@@ -3,7 +3,7 @@ import type { FindNeededImagesResponse } from "../gen/skep/FindNeededImagesRespo
 import type { StoredImage } from "../image/image-index.ts";
 import type { ImageStore } from "../image/image-store.ts";
 import { imageKey } from "../model/images/image-key.ts";
-import type { ImageSharing } from "../platform/worker/images/image-sharing.ts";
+import type { ImageSharing } from "../platform/images/worker/image-sharing.ts";
 import type { ContainerData } from "../rest/backend/containers.ts";
 
 const imagesPerCall = 500;

@@ -9,7 +9,7 @@ import type { PortConfig } from "../gen/skep/PortConfig.ts";
 import type { Service } from "../gen/skep/Service.ts";
 import type { StackSelector } from "../gen/skep/StackSelector.ts";
 import type { Builder } from "../model/images/build-request.ts";
-import type { JournalApi } from "../model/journal/journal-api.ts";
+import type { JournalApi } from "../platform/problems/model/journal-api.ts";
 import type { BuildSessions } from "./backend/build-sessions.ts";
 import type { LocalBuildKit } from "./backend/buildkit.ts";
 import type { ClusterApi } from "./backend/cluster-api.ts";

@@ -4,7 +4,7 @@ import { must } from "../../src/base/assert.ts";
 import { type Clock, systemClock } from "../../src/base/clock.ts";
 import type { AcmeSpecInput } from "../../src/gen/skep/AcmeSpec.ts";
 import { timestampMs } from "../../src/model/time.ts";
-import { renewalIdOf } from "../../src/platform/manager/certificates/acme/renewal.ts";
+import { renewalIdOf } from "../../src/platform/sites/manager/certificates/acme/renewal.ts";
 import { CertificateLeader } from "../support/certificates/certificate-leader.ts";
 import { MockAuthority, problem, type Step } from "../support/certificates/mock-authority.ts";
 import { dayMs, OutsideCa } from "../support/certificates/site-certificates.ts";

@@ -23,7 +23,7 @@ import { describeList } from "../../src/builder/context/folder-changes.ts";
 import { secretsHeaders } from "../../src/cli/build/build-flags.ts";
 import { buildSessions } from "../../src/daemon/api/build-sessions.ts";
 import type { SentBuild } from "../../src/gen/skep/SentBuild.ts";
-import { pipedSession } from "../../src/platform/worker/relay/piped-session.ts";
+import { pipedSession } from "../../src/platform/exec/worker/piped-session.ts";
 import { ContextBench } from "../support/builds/context-bench.ts";
 import { aNode } from "../support/fakes/builders.ts";
 import { until } from "../support/until.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
-import type { LogChunk } from "../../src/platform/worker/collector/backlog.ts";
-import { CollectorSender } from "../../src/platform/worker/collector/collector-sender.ts";
+import type { LogChunk } from "../../src/platform/monitoring/worker/log-collector/backlog.ts";
+import { CollectorSender } from "../../src/platform/monitoring/worker/log-collector/collector-sender.ts";
 import { FakeClock, settle } from "../support/fakes/fake-clock.ts";
 import { partOf } from "../support/tables.ts";
 import { until } from "../support/until.ts";

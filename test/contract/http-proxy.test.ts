@@ -5,10 +5,10 @@ import { createServer as createTlsServer } from "node:https";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { pipeline } from "node:stream";
 import { systemClock as clock } from "../../src/base/clock.ts";
-import { createKey } from "../../src/platform/manager/certificates/acme/account-key.ts";
-import { AcmeClient } from "../../src/platform/manager/certificates/acme/acme-client.ts";
-import { postMessage } from "../../src/platform/manager/health/alerts/post-message.ts";
-import { nextWebhook } from "../../src/platform/manager/health/alerts/webhook-setting.ts";
+import { postMessage } from "../../src/platform/problems/manager/alerts/post-message.ts";
+import { nextWebhook } from "../../src/platform/problems/manager/alerts/webhook-setting.ts";
+import { createKey } from "../../src/platform/sites/manager/certificates/acme/account-key.ts";
+import { AcmeClient } from "../../src/platform/sites/manager/certificates/acme/acme-client.ts";
 import { OutsideCa } from "../support/certificates/site-certificates.ts";
 
 describe("a manager behind an HTTP proxy", () => {

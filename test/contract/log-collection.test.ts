@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 import { type Clock, systemClock } from "../../src/base/clock.ts";
 import { descriptorOf } from "../../src/base/kernel/socket-options.ts";
 import { silentLogger } from "../../src/base/log.ts";
-import { LogCollection } from "../../src/platform/worker/collector/log-collection.ts";
+import { LogCollection } from "../../src/platform/monitoring/worker/log-collector/log-collection.ts";
 import { LineSplitter } from "../../src/runtime/logs/log-parser.ts";
 import { tempFolder } from "../support/folders.ts";
 import { until } from "../support/until.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
-import { lookUpSites } from "../../src/platform/manager/health/forecast/look-up-sites.ts";
+import { lookUpSites } from "../../src/platform/problems/manager/risks/look-up-sites.ts";
 import { aService } from "../support/fakes/builders.ts";
 import { createMemoryStore } from "../support/fakes/memory-proposer.ts";
 

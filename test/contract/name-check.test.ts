@@ -4,7 +4,7 @@ import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { systemClock } from "../../src/base/clock.ts";
 import { systemRandom } from "../../src/base/random.ts";
-import { probeChallengeAddress } from "../../src/platform/manager/certificates/acme/check-name.ts";
+import { probeChallengeAddress } from "../../src/platform/sites/manager/certificates/acme/check-name.ts";
 
 const host = "shop.example.com";
 const proxy =

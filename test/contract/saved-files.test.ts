@@ -6,7 +6,10 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { archiveName, cipherOf, saltBytes } from "../../src/api/syntax/project-files/cipher.ts";
-import { packImage, unpackImage } from "../../src/daemon/saved-images/image-archive.ts";
+import {
+  packImage,
+  unpackImage,
+} from "../../src/platform/backups/daemon/saved-images/image-archive.ts";
 import { packTar } from "../support/images/test-image.ts";
 
 const digestOf = (bytes: Buffer) => `sha256:${createHash("sha256").update(bytes).digest("hex")}`;

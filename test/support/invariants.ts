@@ -1,5 +1,5 @@
-import { assertVolumeChange } from "../../src/platform/manager/data/volumes/invariants.ts";
-import { assertReleaseChange } from "../../src/platform/manager/releases/invariants.ts";
+import { assertReleaseChange } from "../../src/platform/deploys/manager/releases/invariants.ts";
+import { assertVolumeChange } from "../../src/platform/storage/manager/volumes/invariants.ts";
 import { assertTaskChange } from "../../src/store/invariants.ts";
 import type { StoreEvent } from "../../src/store/objects.ts";
 import type { Store } from "../../src/store/store.ts";

@@ -14,25 +14,25 @@ const exceptions: Readonly<Record<string, string>> = {
     daemon/api/api-sockets daemon/api/commit-pauses runtime/container/create-container runtime/exec/exec
     dns/process/snapshot-file
     runtime/freezer/thaw-guard runtime/reusable-containers runtime/step-runner runtime/userns/idmapped-mounts
-    platform/worker/project-files/file-mounts platform/worker/proxy/driver platform/worker/proxy/haproxy/folder platform/worker/proxy/haproxy/master
+    platform/storage/worker/project-files/file-mounts platform/sites/worker/proxy/driver platform/sites/worker/proxy/haproxy/folder platform/sites/worker/proxy/haproxy/master
     worker/volumes/subpath builder/context/cached-context builder/files/digest-cache runtime/debug/mount-tools
-    platform/worker/volumes/backups/baseline platform/worker/volumes/backups/baselines platform/worker/volumes/backups/pre-upload
-    platform/worker/volumes/backups/placeholders`,
+    platform/backups/worker/baseline platform/backups/worker/baselines platform/backups/worker/pre-upload
+    platform/backups/worker/placeholders`,
   "the files are temporary, or their content does not matter": `
-    base/restic/runner builder/files/download builder/files/external-sources builder/run/mount-points
-    cli/dashboard/open-browser cli/logs/sort-lines daemon/cluster/start-reserve platform/worker/volumes/manifest/hard-links
-    daemon/saved-images/image-archive image/image-index runtime/rootfs/standard-files worker/pressure/probe-disk
-    platform/worker/volumes/backups/restore-snapshot platform/worker/volumes/manifest/manifest-thread`,
+    platform/backups/restic/runner builder/files/download builder/files/external-sources builder/run/mount-points
+    cli/dashboard/open-browser cli/logs/sort-lines daemon/cluster/start-reserve platform/storage/worker/manifest/hard-links
+    platform/backups/daemon/saved-images/image-archive image/image-index runtime/rootfs/standard-files worker/pressure/probe-disk
+    platform/backups/worker/restore-snapshot platform/storage/worker/manifest/manifest-thread`,
   "they write drafts or trees, which are synced before they count": `
     builder/cache/cache-mounts builder/files/copy-source builder/run/step-folder cli/relay/local-files
     cli/volumes/fetch-path image/downloads/partial-blob image/content-store image/layers/blocking-files
     image/layers/entry-files image/layer-store image/layers/outline-file image/layers/outlines
-    worker/containers/archive-write platform/worker/project-files/entry-files
-    platform/worker/project-files/staged-entries platform/worker/managed/copy-into-mount platform/worker/managed/tmpfs-files
+    worker/containers/archive-write platform/storage/worker/project-files/entry-files
+    platform/storage/worker/project-files/staged-entries platform/storage/worker/managed/copy-into-mount platform/storage/worker/managed/tmpfs-files
     worker/volumes/fill-volume`,
   "logs may lose their last lines": `
     daemon/access/audit-log runtime/logs/forward/log-cursor runtime/logs/log-rotator worker/logs/retained-logs
-    daemon/events/failure-event-log platform/worker/traffic/access-log-files`,
+    daemon/events/failure-event-log platform/sites/worker/traffic/access-log-files`,
   "Raft orders its own syncs, and has checksums": `
     raft/storage/file-snapshot-store raft/storage/frozen-copy raft/storage/high-water raft/storage/segment-files`,
 };

@@ -16,6 +16,35 @@ const belowWorker = [
   "dns",
 ];
 
+/** The features of src/platform, from the bottom. A feature may import only those of earlier rows. */
+const features = [
+  ["users", "variables", "images"],
+  ["storage"],
+  ["backups", "adoption", "exec"],
+  ["sites"],
+  ["secrets", "monitoring"],
+  ["deploys"],
+  ["clocks", "problems"],
+  ["guard"],
+  ["wiring"],
+];
+const inAllFeatures = (part: string): string[] =>
+  features.flat().map((feature) => `platform/${feature}/${part}`);
+const platformModel = [...inAllFeatures("model"), "platform/backups/restic"];
+
+/** What the parts of a feature may import. Only a part named `daemon` knows both managers and workers. */
+function partsOf(feature: string): [string, string[]][] {
+  const manager = [...belowManager, "manager", ...platformModel, ...inAllFeatures("manager")];
+  const worker = [...belowWorker, "worker", ...platformModel, ...inAllFeatures("worker")];
+  return Object.entries({
+    restic: ["base"],
+    model: ["base", "api/syntax", "model", "gen", ...platformModel],
+    manager,
+    worker,
+    daemon: [...manager, ...worker],
+  }).map(([part, allowed]) => [`platform/${feature}/${part}`, allowed]);
+}
+
 /**
  * What each folder of src/ may import besides itself: the table of docs/internals/architecture.md.
  * The longest path that fits counts; a file may be named too.
@@ -38,16 +67,15 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   "local-networks": ["base", "api/syntax", "model", "network"],
   dns: ["base", "api/syntax", "model"],
   manager: belowManager,
-  "platform/manager": [...belowManager, "manager"],
   platform: [],
-  "platform/worker": [...belowWorker, "worker"],
+  ...Object.fromEntries(features.flat().flatMap(partsOf)),
   worker: belowWorker,
   builder: ["base", "api/syntax", "model", "image"],
   "builder/node-builder.ts": ["base", "model", "image", "runtime", "worker"],
   "builder/run": ["base", "api/syntax", "model", "image", "runtime", "local-networks", "worker"],
   "builder/bases": ["base", "model", "gen", "image", "manager", "worker", "platform"],
   "builder/buildkit": ["base", "model", "gen", "rpc/load-proto.ts", "rpc/status.ts"],
-  rest: ["base", "api", "model", "gen"],
+  rest: ["base", "api", "model", "gen", ...inAllFeatures("model")],
   disk: [
     "base",
     "model",
@@ -55,7 +83,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     "image",
     "runtime",
     "worker",
-    "platform/worker",
+    "platform/images/worker",
     "rest/backend",
     "rest/backend.ts",
   ],
@@ -95,6 +123,7 @@ const onlyWithin: Readonly<Record<string, readonly string[]>> = {
  * directly in the folder that no row names connect the parts, so they may import all of them.
  */
 const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
+  platform: features,
   manager: [
     ["common"],
     ["kept-values"],
@@ -162,7 +191,7 @@ const matchesMessage = [
 const mayMatchMessages = [
   // Redacts the texts of other programs.
   "rest/access/values/redact-message.ts",
-  "platform/manager/monitoring/history/store/segment-files.ts",
+  "platform/monitoring/manager/history/store/segment-files.ts",
   "api/syntax/reasons/from-texts.ts",
   "store/migrations/reason-texts.ts",
   "base/errors.ts",
@@ -172,7 +201,7 @@ const mayMatchMessages = [
   "local-networks/endpoint-links.ts",
   "network/firewall/other-firewalls.ts",
   "raft/transport/peer.ts",
-  "platform/worker/volumes/transfer/copy-receiver.ts",
+  "platform/storage/worker/transfer/copy-receiver.ts",
 ];
 const subfoldersMax = 16;
 const linesMax = 400;
@@ -223,7 +252,7 @@ describe("the source tree", () => {
     );
     assert.deepEqual(
       new Set(importers.map(({ path }) => folderOf(path))),
-      new Set(["platform", "builder", "disk", "daemon"]),
+      new Set(["platform", "builder", "disk", "rest", "daemon"]),
     );
   });
 
@@ -310,6 +339,11 @@ describe("the tidy test", () => {
     assert.equal(isAllowed("store/x.ts", "rpc/server.ts"), false);
     assert.equal(isAllowed("raft/core/raft.ts", "raft/storage/codec.ts"), false);
     assert.equal(isAllowed("raft/storage/codec.ts", "raft/core/raft.ts"), true);
+    assert.equal(isAllowed("platform/sites/worker/x.ts", "platform/sites/manager/a.ts"), false);
+    assert.equal(isAllowed("platform/sites/manager/x.ts", "platform/exec/worker/a.ts"), false);
+    assert.equal(isAllowed("platform/sites/manager/x.ts", "platform/sites/model/a.ts"), true);
+    assert.equal(isAllowed("console/pages/x.ts", "console/server/a.ts"), false);
+    assert.equal(runsUpward("platform/storage/worker/x.ts", "platform/backups/worker/a.ts"), true);
     assert.equal(runsUpward("manager/control/x.ts", "manager/allocator/a.ts"), false);
     assert.equal(runsUpward("manager/manager.ts", "manager/control/a.ts"), false);
     assert.equal(runsUpward("manager/allocator/x.ts", "manager/control/a.ts"), true);
@@ -345,8 +379,10 @@ function isAllowed(path: string, target: string): boolean {
   if (folder === undefined) return true;
   const own = longestMatch(Object.keys(mayImport), path) ?? folder;
   const narrow = longestMatch(Object.keys(onlyWithin), path);
+  // The parts of these folders run in different places.
+  const itself = ["platform", "console"].includes(folder) ? own : folder;
   const allowed =
-    narrow === undefined ? [folder, ...(mayImport[own] ?? [])] : (onlyWithin[narrow] ?? []);
+    narrow === undefined ? [itself, ...(mayImport[own] ?? [])] : (onlyWithin[narrow] ?? []);
   return longestMatch(allowed, target) !== undefined;
 }
 

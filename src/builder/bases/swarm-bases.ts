@@ -9,9 +9,9 @@ import type { ImageStore } from "../../image/image-store.ts";
 import { originOf } from "../../image/peers/tag-origin.ts";
 import type { Manager } from "../../manager/manager.ts";
 import { imageKey } from "../../model/images/image-key.ts";
-import { ClusterImageInventory } from "../../platform/manager/images/image-inventory.ts";
-import { resolveTag } from "../../platform/manager/images/resolve-tag.ts";
-import type { NodeWorker } from "../../platform/worker/node-platform.ts";
+import { ClusterImageInventory } from "../../platform/images/manager/image-inventory.ts";
+import { resolveTag } from "../../platform/images/manager/resolve-tag.ts";
+import type { NodeWorker } from "../../platform/wiring/worker/node-platform.ts";
 import { type FindInSwarm, mustPull } from "./base-images.ts";
 
 /** This node in its swarm. */

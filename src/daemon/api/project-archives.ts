@@ -7,7 +7,7 @@ import { createImage } from "../../image/commit/create-image.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import { archiveImageOf } from "../../model/project-files.ts";
 import { stackOfSpec } from "../../model/releases.ts";
-import { ClusterImageInventory, canServe } from "../../platform/manager/images/image-inventory.ts";
+import { ClusterImageInventory, canServe } from "../../platform/images/manager/image-inventory.ts";
 import type { ProjectArchives } from "../../rest/backend/project-files.ts";
 import type { StoreView } from "../../store/store-view.ts";
 

@@ -6,7 +6,10 @@ import type { PresentArchiveJson } from "../../api/wire/project-files.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
 import { stackOfSpec } from "../../model/releases.ts";
-import { type OpenFilesDeps, openFiles } from "../../platform/worker/project-files/open-files.ts";
+import {
+  type OpenFilesDeps,
+  openFiles,
+} from "../../platform/storage/worker/project-files/open-files.ts";
 import type { ProjectArchives } from "../../rest/backend/project-files.ts";
 import type { StoreView } from "../../store/store-view.ts";
 

@@ -3,9 +3,9 @@ import { ClusterError } from "../../base/errors.ts";
 import {
   ClusterImageInventory,
   inventoryNameOf,
-} from "../../platform/manager/images/image-inventory.ts";
-import { resolveTag } from "../../platform/manager/images/resolve-tag.ts";
-import { savedImagesOf } from "../../platform/manager/images/saved/saved-images.ts";
+} from "../../platform/images/manager/image-inventory.ts";
+import { resolveTag } from "../../platform/images/manager/resolve-tag.ts";
+import { savedImagesOf } from "../../platform/images/manager/saved/saved-images.ts";
 import type { SwarmBuiltImage, SwarmImages } from "../../rest/backend/swarm-images.ts";
 import type { NodeRunner } from "../cluster/node-runner.ts";
 

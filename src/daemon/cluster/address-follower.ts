@@ -6,7 +6,7 @@ import { errorMessage } from "../../base/errors.ts";
 import { linkIndex } from "../../base/kernel/bpf.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Manager } from "../../manager/manager.ts";
-import type { ManagerPlatform } from "../../platform/manager/manager-platform.ts";
+import type { ManagerPlatform } from "../../platform/wiring/manager/manager-platform.ts";
 import type { Worker } from "../../worker/worker.ts";
 import { redetectAddresses, type StoredAddresses } from "../config/address-origins.ts";
 import type { MemberState } from "../state/member-file.ts";

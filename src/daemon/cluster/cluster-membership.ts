@@ -3,7 +3,7 @@ import { networkInterfaces } from "node:os";
 import { untilAborted, withDeadline } from "../../base/async/deadline.ts";
 import { ClusterError, errorMessage, failedPrecondition } from "../../base/errors.ts";
 import { readBackup } from "../../manager/recovery/backup.ts";
-import { clearVolumeCommands } from "../../platform/worker/volumes/commands/copy-reconciler.ts";
+import { clearVolumeCommands } from "../../platform/storage/worker/commands/copy-reconciler.ts";
 import type { SwarmStateData } from "../../rest/backend/node-info.ts";
 import type { RestoredSwarm, RestoreSwarmOptions } from "../../rest/backend/swarm-backup.ts";
 import type { ReconnectOptions, ReconnectResult } from "../../rest/backend/swarm-reconnect.ts";

@@ -1,27 +1,29 @@
 import { runAll } from "../../base/async/run-all.ts";
 import { errorMessage, isClusterError } from "../../base/errors.ts";
 import type { Proxies } from "../../base/http/choose-proxy.ts";
-import { Restic } from "../../base/restic/restic.ts";
 import { isRemoved as isRemovedNode } from "../../ca/issuing/ca-server.ts";
 import type { NewCluster } from "../../manager/cluster-init.ts";
 import { Manager } from "../../manager/manager.ts";
 import type { ManagerDeps, RaftParts } from "../../manager/manager-options.ts";
 import { nodesThatLostPermissions } from "../../manager/membership/lost-permissions.ts";
-import type { ManagerMachine } from "../../platform/manager/data/auto-restore/downtime-recorder.ts";
-import { HealthLoop } from "../../platform/manager/data/backups/health/health-loop.ts";
-import { RepositoryLoop } from "../../platform/manager/data/repository/repository-loop.ts";
-import { catalogHandlers, catalogRoles } from "../../platform/manager/images/catalog-server.ts";
-import type { ManagerPlatform } from "../../platform/manager/manager-platform.ts";
+import { ImageSaver } from "../../platform/backups/daemon/saved-images/image-saver.ts";
+import { RestoredImages } from "../../platform/backups/daemon/saved-images/restored-images.ts";
+import type { ManagerMachine } from "../../platform/backups/manager/auto-restore/downtime-recorder.ts";
+import { HealthLoop } from "../../platform/backups/manager/checks/health-loop.ts";
+import { RepositoryLoop } from "../../platform/backups/manager/repository/repository-loop.ts";
+import { Restic } from "../../platform/backups/restic/restic.ts";
+import { catalogHandlers, catalogRoles } from "../../platform/images/manager/catalog-server.ts";
 import {
   type ImageSourceDeps,
   sourceHandlers,
   sourceRoles,
-} from "../../platform/worker/images/image-source.ts";
+} from "../../platform/images/worker/image-source.ts";
 import {
   type VolumeSource,
   volumeSourceHandlers,
   volumeSourceRoles,
-} from "../../platform/worker/volumes/transfer/volume-source.ts";
+} from "../../platform/storage/worker/transfer/volume-source.ts";
+import type { ManagerPlatform } from "../../platform/wiring/manager/manager-platform.ts";
 import { RaftNode } from "../../raft/node/raft-node.ts";
 import { defaultRaftNodeOptions, type RaftNodeStatus } from "../../raft/node/raft-node-options.ts";
 import { GrpcTransport } from "../../raft/transport/grpc-transport.ts";
@@ -33,8 +35,6 @@ import { serveReleaseProbes } from "../../rpc/release-probe.ts";
 import { RpcServer } from "../../rpc/server/rpc-server.ts";
 import type { KeyVault } from "../keys/key-vault.ts";
 import { UnlockKeyFollower } from "../keys/unlock-key-follower.ts";
-import { ImageSaver } from "../saved-images/image-saver.ts";
-import { RestoredImages } from "../saved-images/restored-images.ts";
 import type { MemberState } from "../state/member-file.ts";
 import { checkLogMatchesCluster } from "./log-owner.ts";
 import type { NodeDiscovery } from "./node-discovery.ts";

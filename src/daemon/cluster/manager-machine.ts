@@ -5,7 +5,7 @@ import { removeDurably, writeFileAtomic } from "../../base/atomic-file.ts";
 import type {
   AliveMark,
   ManagerMachine,
-} from "../../platform/manager/data/auto-restore/downtime-recorder.ts";
+} from "../../platform/backups/manager/auto-restore/downtime-recorder.ts";
 import { loadBootId } from "./boot-id.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
 

@@ -4,7 +4,7 @@ import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
 import type { NewCluster } from "../../manager/cluster-init.ts";
 import { JoinProbes } from "../../overlay/probes/join-probe.ts";
-import type { NodeWorker } from "../../platform/worker/node-platform.ts";
+import type { NodeWorker } from "../../platform/wiring/worker/node-platform.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { lostAddresses } from "../config/address-origins.ts";
 import type { CurrentIdentity } from "../keys/current-identity.ts";

@@ -5,8 +5,8 @@ import type { Random } from "../../base/random.ts";
 import type {
   ManagerPlatform,
   ManagerPlatformDeps,
-} from "../../platform/manager/manager-platform.ts";
-import type { NodePlatform, NodePlatformDeps } from "../../platform/worker/node-platform.ts";
+} from "../../platform/wiring/manager/manager-platform.ts";
+import type { NodePlatform, NodePlatformDeps } from "../../platform/wiring/worker/node-platform.ts";
 import type { WorkerCore } from "../../worker/worker-platform.ts";
 import type { SwarmUsers } from "../access/swarm-users.ts";
 import type { DaemonConfig } from "../config/config.ts";

@@ -1,7 +1,7 @@
 import { hostname } from "node:os";
 import { defined } from "../../base/defined.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
-import type { NodeWorker } from "../../platform/worker/node-platform.ts";
+import type { NodeWorker } from "../../platform/wiring/worker/node-platform.ts";
 import type { RpcServer } from "../../rpc/server/rpc-server.ts";
 import { describeNode } from "../../worker/node-description.ts";
 import { volumeDriverNames } from "../../worker/volumes/plugins/plugin-files.ts";

@@ -2,7 +2,7 @@ import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom
 import type { Clock } from "../../base/clock.ts";
 import type { Meter } from "../../base/meter.ts";
 import { taskStates } from "../../model/task-state.ts";
-import type { ManagerPlatform } from "../../platform/manager/manager-platform.ts";
+import type { ManagerPlatform } from "../../platform/wiring/manager/manager-platform.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { clusterSeries } from "./cluster-series.ts";

@@ -1,13 +1,13 @@
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { killsOf, memoryLimitOf } from "../../model/memory-kills.ts";
-import type { Counts } from "../../platform/manager/monitoring/metrics/counters.ts";
+import type { Counts } from "../../platform/monitoring/manager/metrics/counters.ts";
 import {
   histogramBoundsMs,
   type RouteTotals,
-} from "../../platform/manager/monitoring/metrics/routes/route-record.ts";
-import type { Totals } from "../../platform/manager/monitoring/metrics/tally.ts";
-import type { TrafficTotals } from "../../platform/manager/monitoring/metrics/traffic-records.ts";
+} from "../../platform/monitoring/manager/metrics/latency/route-record.ts";
+import type { Totals } from "../../platform/monitoring/manager/metrics/tally.ts";
+import type { TrafficTotals } from "../../platform/monitoring/manager/metrics/traffic-records.ts";
 import type { Family, Row } from "./exposition.ts";
 
 // Never change these metric names: users' alert rules and dashboards depend on them.

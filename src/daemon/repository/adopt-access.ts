@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
 import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
-import { swarmIntervalMs } from "../../model/backups/swarm-interval.ts";
 import { toDuration } from "../../model/time.ts";
-import { ownerAccess } from "../../platform/manager/data/repository/access.ts";
-import { passwordOf } from "../../platform/manager/data/repository/passwords.ts";
-import { secretFields, secretKinds } from "../../platform/manager/data/repository/spec.ts";
+import { ownerAccess } from "../../platform/backups/manager/repository/access.ts";
+import { passwordOf } from "../../platform/backups/manager/repository/passwords.ts";
+import { secretFields, secretKinds } from "../../platform/backups/manager/repository/spec.ts";
+import { swarmIntervalMs } from "../../platform/backups/model/swarm-interval.ts";
 import { type SetDeps, setRepository } from "./set-repository.ts";
 
 /**

@@ -1,8 +1,8 @@
 import { posix } from "node:path";
 import { ClusterError, invalidArgument } from "../../base/errors.ts";
-import type { Restic } from "../../base/restic/restic.ts";
 import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
-import { dataEntry, type VolumeBackup } from "../../model/backups/backup-series.ts";
+import { dataEntry, type VolumeBackup } from "../../platform/backups/model/backup-series.ts";
+import type { Restic } from "../../platform/backups/restic/restic.ts";
 import type { BackupFile } from "../../rest/backend/swarm-repository.ts";
 
 /** The limit of concurrent reads, each of which runs restic on the manager. Further requests are refused. */

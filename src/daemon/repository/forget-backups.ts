@@ -1,12 +1,12 @@
 import { failedPrecondition } from "../../base/errors.ts";
-import { requireComplete } from "../../base/restic/listing.ts";
-import type { Restic } from "../../base/restic/restic.ts";
-import type { SnapshotCache } from "../../base/restic/snapshot-cache.ts";
-import type { VolumeBackup } from "../../model/backups/backup-series.ts";
-import { snapshotsToForget } from "../../model/backups/expiry.ts";
-import { repositoryAccess } from "../../platform/manager/data/repository/access.ts";
-import { noRepositoryError } from "../../platform/manager/data/repository/no-repository.ts";
-import { listVolumes } from "../../platform/manager/data/volumes/list-volumes.ts";
+import { repositoryAccess } from "../../platform/backups/manager/repository/access.ts";
+import { noRepositoryError } from "../../platform/backups/manager/repository/no-repository.ts";
+import type { VolumeBackup } from "../../platform/backups/model/backup-series.ts";
+import { snapshotsToForget } from "../../platform/backups/model/expiry.ts";
+import { requireComplete } from "../../platform/backups/restic/listing.ts";
+import type { Restic } from "../../platform/backups/restic/restic.ts";
+import type { SnapshotCache } from "../../platform/backups/restic/snapshot-cache.ts";
+import { listVolumes } from "../../platform/storage/manager/volumes/list-volumes.ts";
 import type { StoreView } from "../../store/store-view.ts";
 
 interface ForgetDeps {

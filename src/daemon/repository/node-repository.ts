@@ -1,30 +1,34 @@
 import { Readable } from "node:stream";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
-import { parseHostKeys } from "../../base/restic/access.ts";
-import { requireComplete } from "../../base/restic/listing.ts";
-import type { Restic } from "../../base/restic/restic.ts";
-import { listSnapshots, SnapshotCache } from "../../base/restic/snapshot-cache.ts";
 import type { CheckOrder } from "../../gen/skep/CheckOrder.ts";
 import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
 import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
 import type { Manager } from "../../manager/manager.ts";
-import { backupsAmong, seriesOf, type VolumeBackup } from "../../model/backups/backup-series.ts";
-import { lateRunsOf } from "../../model/backups/late-backups.ts";
 import type { VisibilityFilter } from "../../model/visibility.ts";
-import { defaultCoverageOf } from "../../platform/manager/data/backups/default-coverage.ts";
-import { repositoryWarnings } from "../../platform/manager/data/backups/repository-warnings.ts";
-import { repositoryAccess } from "../../platform/manager/data/repository/access.ts";
+import { defaultCoverageOf } from "../../platform/backups/manager/default-coverage.ts";
+import { repositoryAccess } from "../../platform/backups/manager/repository/access.ts";
 import {
   type ClusterSnapshot,
   chooseSnapshot,
   clusterFile,
   clusterSnapshots,
-} from "../../platform/manager/data/repository/cluster-snapshots.ts";
-import { noRepositoryError } from "../../platform/manager/data/repository/no-repository.ts";
-import { clusterBackupKey } from "../../platform/manager/data/repository/passwords.ts";
-import { checkAccess } from "../../platform/manager/data/repository/spec.ts";
-import { imageSummary } from "../../platform/manager/health/problems/image-problems.ts";
+} from "../../platform/backups/manager/repository/cluster-snapshots.ts";
+import { noRepositoryError } from "../../platform/backups/manager/repository/no-repository.ts";
+import { clusterBackupKey } from "../../platform/backups/manager/repository/passwords.ts";
+import { checkAccess } from "../../platform/backups/manager/repository/spec.ts";
+import { repositoryWarnings } from "../../platform/backups/manager/repository-warnings.ts";
+import {
+  backupsAmong,
+  seriesOf,
+  type VolumeBackup,
+} from "../../platform/backups/model/backup-series.ts";
+import { lateRunsOf } from "../../platform/backups/model/late-backups.ts";
+import { parseHostKeys } from "../../platform/backups/restic/access.ts";
+import { requireComplete } from "../../platform/backups/restic/listing.ts";
+import type { Restic } from "../../platform/backups/restic/restic.ts";
+import { listSnapshots, SnapshotCache } from "../../platform/backups/restic/snapshot-cache.ts";
+import { imageSummary } from "../../platform/problems/manager/detection/image-problems.ts";
 import type {
   BackupFile,
   RepositoryData,

@@ -3,14 +3,14 @@ import { dirname } from "node:path";
 import { withDeadline } from "../../base/async/deadline.ts";
 import type { Clock } from "../../base/clock.ts";
 import { errnoCode, invalidArgument, isClusterError } from "../../base/errors.ts";
-import { parseLocation } from "../../base/restic/access.ts";
-import type { Restic } from "../../base/restic/restic.ts";
 import { probePath } from "../../base/user-paths/probe-path.ts";
 import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
 import type { Manager } from "../../manager/manager.ts";
-import { ownerAccess } from "../../platform/manager/data/repository/access.ts";
-import { nodePassword } from "../../platform/manager/data/repository/passwords.ts";
-import { checkAccess, completeSpec } from "../../platform/manager/data/repository/spec.ts";
+import { ownerAccess } from "../../platform/backups/manager/repository/access.ts";
+import { nodePassword } from "../../platform/backups/manager/repository/passwords.ts";
+import { checkAccess, completeSpec } from "../../platform/backups/manager/repository/spec.ts";
+import { parseLocation } from "../../platform/backups/restic/access.ts";
+import type { Restic } from "../../platform/backups/restic/restic.ts";
 import { catchUp } from "../cluster/backup.ts";
 
 export interface SetDeps {

@@ -1,6 +1,6 @@
 import type { Manager } from "../../manager/manager.ts";
-import type { ManagerPlatform } from "../../platform/manager/manager-platform.ts";
-import type { NodeWorker } from "../../platform/worker/node-platform.ts";
+import type { ManagerPlatform } from "../../platform/wiring/manager/manager-platform.ts";
+import type { NodeWorker } from "../../platform/wiring/worker/node-platform.ts";
 import type { RaftNodeStatus } from "../../raft/node/raft-node-options.ts";
 import type { MemberState } from "./member-file.ts";
 

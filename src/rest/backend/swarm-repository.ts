@@ -2,9 +2,9 @@ import type { CheckOrder } from "../../gen/skep/CheckOrder.ts";
 import type { Repository } from "../../gen/skep/Repository.ts";
 import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
 import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
-import type { VolumeBackup } from "../../model/backups/backup-series.ts";
-import type { DefaultCoverage } from "../../model/backups/coverage.ts";
 import type { VisibilityFilter } from "../../model/visibility.ts";
+import type { VolumeBackup } from "../../platform/backups/model/backup-series.ts";
+import type { DefaultCoverage } from "../../platform/backups/model/coverage.ts";
 import type { RestoredSwarm, RestoreSwarmOptions } from "./swarm-backup.ts";
 
 /** The configured backup repository. `host` is the restic host name of this swarm's snapshots. */

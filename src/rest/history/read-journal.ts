@@ -1,5 +1,5 @@
 import type { JournalJson, JournalQuery } from "../../api/wire/history.ts";
-import type { Entry } from "../../model/journal/entry.ts";
+import type { Entry } from "../../platform/problems/model/entry.ts";
 import { badRequest } from "../http/http-error.ts";
 import { queryInteger, queryTimeMs } from "../http/query.ts";
 import { ok } from "../http/reply.ts";

@@ -3,7 +3,7 @@ import type { WhoAmIJson } from "../../api/wire/access.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
-import type { RequestEvent } from "../../model/journal/entry.ts";
+import type { RequestEvent } from "../../platform/problems/model/entry.ts";
 import type { DeployIntent } from "../backend/deploy-intent.ts";
 import type { Backend } from "../backend.ts";
 import type { DockerDeploys } from "../docker-deploys.ts";

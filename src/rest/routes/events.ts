@@ -2,8 +2,8 @@ import type { EventJson } from "../../api/wire/event.ts";
 import { sleep } from "../../base/clock.ts";
 import { setTimerAt } from "../../base/clock-steps.ts";
 import { errorMessage } from "../../base/errors.ts";
-import type { EventFeed, EventRange } from "../../model/journal/journal-api.ts";
 import { timestampMs } from "../../model/time.ts";
+import type { EventFeed, EventRange } from "../../platform/problems/model/journal-api.ts";
 import type { LocalEvent } from "../backend.ts";
 import { preferredType } from "../http/accept.ts";
 import {

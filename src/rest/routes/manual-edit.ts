@@ -2,7 +2,7 @@ import { flattenSpec } from "../../api/specs/flatten-spec.ts";
 import { clientHeader } from "../../api/wire/release.ts";
 import type { HandEdit } from "../../gen/skep/HandEdit.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
-import type { FieldChange } from "../../model/journal/entry.ts";
+import type { FieldChange } from "../../platform/problems/model/entry.ts";
 import { fieldChanges } from "../history/journal/field-changes.ts";
 import type { RestContext, RestRequest } from "../http/request.ts";
 import { userOf } from "../translate/cluster/release.ts";

@@ -1,5 +1,5 @@
-import { checkCanExec, isWriteAction } from "../../model/task-exec.ts";
 import { checkImageReference } from "../../model/validate/image-reference.ts";
+import { checkCanExec, isWriteAction } from "../../platform/exec/model/task-exec.ts";
 import { readJson } from "../http/body.ts";
 import { badRequest } from "../http/http-error.ts";
 import { queryInteger } from "../http/query.ts";

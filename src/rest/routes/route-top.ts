@@ -8,7 +8,7 @@ import { newId } from "../../base/ids.ts";
 import type { ListedRoute } from "../../gen/skep/ListedRoute.ts";
 import type { RequestRow } from "../../gen/skep/RequestRow.ts";
 import type { RouteTop } from "../../gen/skep/RouteTop.ts";
-import { emptyRow, rankings, topRows } from "../../model/routes/request-rows.ts";
+import { emptyRow, rankings, topRows } from "../../platform/sites/model/request-rows.ts";
 import type { ClusterApi } from "../backend/cluster-api.ts";
 import { badRequest, notFound } from "../http/http-error.ts";
 import { queryInteger } from "../http/query.ts";

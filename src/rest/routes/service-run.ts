@@ -1,6 +1,10 @@
 import { errorMessage } from "../../base/errors.ts";
 import { newContainerId } from "../../base/ids.ts";
-import { lostExitCode, mayHaveStarted, unknownOutcome } from "../../model/task-exec.ts";
+import {
+  lostExitCode,
+  mayHaveStarted,
+  unknownOutcome,
+} from "../../platform/exec/model/task-exec.ts";
 import { oneOffCommand, type StartRun } from "../backend/runs.ts";
 import { readJson } from "../http/body.ts";
 import { badRequest, HttpError, notFound } from "../http/http-error.ts";

@@ -10,14 +10,14 @@ import {
 } from "../../api/wire/volume-backup.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import type { SavedVolume } from "../../gen/skep/SavedVolume.ts";
+import { toTimestamp } from "../../model/time.ts";
 import {
   type BackupChoice,
   chooseBackup,
   type VolumeBackup,
-} from "../../model/backups/backup-series.ts";
-import { chooseBackupSet } from "../../model/backups/backup-set.ts";
-import { counterpartOf } from "../../model/backups/counterpart.ts";
-import { toTimestamp } from "../../model/time.ts";
+} from "../../platform/backups/model/backup-series.ts";
+import { chooseBackupSet } from "../../platform/backups/model/backup-set.ts";
+import { counterpartOf } from "../../platform/backups/model/counterpart.ts";
 import { Refusal } from "../access/refusal.ts";
 import { badRequest } from "../http/http-error.ts";
 import { queryFlag } from "../http/query.ts";

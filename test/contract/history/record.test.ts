@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readdirSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { queryTimeSeries } from "../../../src/platform/manager/monitoring/history/time-series/query-time-series.ts";
+import { queryTimeSeries } from "../../../src/platform/monitoring/manager/history/time-series/query-time-series.ts";
 import { settle } from "../../support/fakes/fake-clock.ts";
 import { fillHistory } from "../../support/history/made-up-days.ts";
 import {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { systemClock } from "../../../src/base/clock.ts";
 import { mount, unmount } from "../../../src/base/kernel/linux.ts";
 import { silentLogger } from "../../../src/base/log.ts";
-import { clearVolumeCommands } from "../../../src/platform/worker/volumes/commands/copy-reconciler.ts";
+import { clearVolumeCommands } from "../../../src/platform/storage/worker/commands/copy-reconciler.ts";
 import { whileUnsealed } from "../../../src/worker/volumes/copies/while-unsealed.ts";
 import { until } from "../../support/until.ts";
 import { anOrder, aVolumeTask, VolumeNode } from "../../support/volumes/volume-node.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseMountTable } from "../../../src/base/kernel/mount-table.ts";
-import { inspectHostPath } from "../../../src/platform/worker/volumes/commands/host-paths.ts";
+import { inspectHostPath } from "../../../src/platform/storage/worker/commands/host-paths.ts";
 import { tempFolder } from "../../support/folders.ts";
 
 const kindOf = async (...args: Parameters<typeof inspectHostPath>) =>

@@ -16,7 +16,7 @@ import {
   copyIntoMount,
   markCopied,
   markCopyOutdated,
-} from "../../../src/platform/worker/managed/copy-into-mount.ts";
+} from "../../../src/platform/storage/worker/managed/copy-into-mount.ts";
 import {
   isUntouched,
   recordMountPoints,

@@ -13,7 +13,7 @@ import {
   importFiles,
   type ProjectFiles,
   syncProjectFiles,
-} from "../../../src/platform/worker/project-files/sync-files.ts";
+} from "../../../src/platform/storage/worker/project-files/sync-files.ts";
 import { withRemovedPaths } from "../../../src/project/checkout/removed-paths.ts";
 import { localDisk } from "../../../src/project/folders/local-disk.ts";
 import { pack } from "../../../src/project/folders/pack.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { must } from "../../../src/base/assert.ts";
-import { stagingTag } from "../../../src/model/backups/snapshot-tags.ts";
+import { stagingTag } from "../../../src/platform/backups/model/snapshot-tags.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { condaProgram } from "../../support/programs/conda-program.ts";
 import { BackupNode, call } from "../../support/volumes/backup-node.ts";

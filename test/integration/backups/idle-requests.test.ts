@@ -7,28 +7,28 @@ import { must } from "../../../src/base/assert.ts";
 import { type Clock, systemClock } from "../../../src/base/clock.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { systemRandom as random } from "../../../src/base/random.ts";
-import { Restic } from "../../../src/base/restic/restic.ts";
-import { SnapshotCache } from "../../../src/base/restic/snapshot-cache.ts";
-import { ImageSaver } from "../../../src/daemon/saved-images/image-saver.ts";
-import { stagingTag } from "../../../src/model/backups/snapshot-tags.ts";
 import { toDuration, toTimestamp } from "../../../src/model/time.ts";
-import { HealthLoop } from "../../../src/platform/manager/data/backups/health/health-loop.ts";
-import { noBackups } from "../../../src/platform/manager/data/backups/plan-backup.ts";
+import { ImageSaver } from "../../../src/platform/backups/daemon/saved-images/image-saver.ts";
+import { HealthLoop } from "../../../src/platform/backups/manager/checks/health-loop.ts";
+import { noBackups } from "../../../src/platform/backups/manager/plan-backup.ts";
 import {
   ownerAccess,
   repositoryAccess,
-} from "../../../src/platform/manager/data/repository/access.ts";
+} from "../../../src/platform/backups/manager/repository/access.ts";
 import {
   imageFile,
   imageTags,
-} from "../../../src/platform/manager/data/repository/image-snapshots.ts";
-import { RepositoryLoop } from "../../../src/platform/manager/data/repository/repository-loop.ts";
+} from "../../../src/platform/backups/manager/repository/image-snapshots.ts";
+import { RepositoryLoop } from "../../../src/platform/backups/manager/repository/repository-loop.ts";
+import { stagingTag } from "../../../src/platform/backups/model/snapshot-tags.ts";
+import { Restic } from "../../../src/platform/backups/restic/restic.ts";
+import { SnapshotCache } from "../../../src/platform/backups/restic/snapshot-cache.ts";
+import { backUp } from "../../../src/platform/backups/worker/back-up.ts";
+import { Baselines } from "../../../src/platform/backups/worker/baselines.ts";
 import {
   repositoryProblems,
   swarmBackupProblems,
-} from "../../../src/platform/manager/health/problems/backup-problems.ts";
-import { backUp } from "../../../src/platform/worker/volumes/backups/back-up.ts";
-import { Baselines } from "../../../src/platform/worker/volumes/backups/baselines.ts";
+} from "../../../src/platform/problems/manager/detection/backup-problems.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { aCluster } from "../../support/fakes/builders.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";

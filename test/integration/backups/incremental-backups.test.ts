@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { rmSync } from "node:fs";
 import { must } from "../../../src/base/assert.ts";
-import { backupsAmong } from "../../../src/model/backups/backup-series.ts";
+import { backupsAmong } from "../../../src/platform/backups/model/backup-series.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { condaProgram } from "../../support/programs/conda-program.ts";
 import { BackupNode, call } from "../../support/volumes/backup-node.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { tryCommand } from "../../../src/base/command.ts";
-import { jailsPerPass } from "../../../src/platform/worker/volumes/rsync/pass.ts";
+import { jailsPerPass } from "../../../src/platform/storage/worker/rsync/pass.ts";
 import { scriptImage } from "../../support/cluster/script-service.ts";
 import { skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { until } from "../../support/until.ts";

@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { runCommand, tryCommand } from "../../../src/base/command.ts";
-import { imageFile } from "../../../src/platform/manager/data/repository/image-snapshots.ts";
+import { imageFile } from "../../../src/platform/backups/manager/repository/image-snapshots.ts";
 import { getJson, joinSwarm, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { loadRandomImage } from "../../support/images/image-hosts.ts";

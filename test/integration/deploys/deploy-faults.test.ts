@@ -4,7 +4,7 @@ import { must } from "../../../src/base/assert.ts";
 import { httpGet, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { DeployProject, serveCommand } from "../../support/projects/deploy-project.ts";
 
-// test/unit/platform/manager/releases changes the leader after every write. These cases show the same with real processes.
+// test/unit/platform/deploys/manager/releases changes the leader after every write. These cases show the same with real processes.
 
 const compose = (page: string, web = serveCommand) => `
 services:

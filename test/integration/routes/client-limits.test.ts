@@ -5,12 +5,12 @@ import { buffer, text } from "node:stream/consumers";
 import { createGunzip, gunzipSync } from "node:zlib";
 import { must } from "../../../src/base/assert.ts";
 import { bindInNamespace } from "../../../src/base/kernel/namespace-socket.ts";
-import { sendHaproxyCommand } from "../../../src/platform/worker/proxy/haproxy/send-command.ts";
+import { sendHaproxyCommand } from "../../../src/platform/sites/worker/proxy/haproxy/send-command.ts";
 import {
   countsCommand,
   readCounts,
   readRows,
-} from "../../../src/platform/worker/traffic/read-counts.ts";
+} from "../../../src/platform/sites/worker/traffic/read-counts.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { haproxyVersions } from "../../support/routes/haproxy-programs.ts";
 import { type PlainProxy, startPlainProxy } from "../../support/routes/plain-proxy.ts";

@@ -4,16 +4,16 @@ import { createServer as createHttp2Server } from "node:http2";
 import type { Server } from "node:net";
 import { must } from "../../../src/base/assert.ts";
 import { bindInNamespace } from "../../../src/base/kernel/namespace-socket.ts";
-import { sendHaproxyCommand } from "../../../src/platform/worker/proxy/haproxy/send-command.ts";
+import { sendHaproxyCommand } from "../../../src/platform/sites/worker/proxy/haproxy/send-command.ts";
 import {
   type CheckAction,
   checkCommands,
-} from "../../../src/platform/worker/proxy/plans/health-checks.ts";
+} from "../../../src/platform/sites/worker/proxy/plans/health-checks.ts";
 import {
   type Observation,
   observe,
-} from "../../../src/platform/worker/traffic/ejection/observations.ts";
-import { countsCommand, readRows } from "../../../src/platform/worker/traffic/read-counts.ts";
+} from "../../../src/platform/sites/worker/traffic/ejection/observations.ts";
+import { countsCommand, readRows } from "../../../src/platform/sites/worker/traffic/read-counts.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { haproxyVersions } from "../../support/routes/haproxy-programs.ts";
 import { type PlainProxy, startPlainProxy } from "../../support/routes/plain-proxy.ts";

@@ -4,7 +4,7 @@ import { connect as connectHttp2 } from "node:http2";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { tryCommand } from "../../../src/base/command.ts";
-import { peerPorts } from "../../../src/platform/worker/proxy/plans/peer-failover.ts";
+import { peerPorts } from "../../../src/platform/sites/worker/proxy/plans/peer-failover.ts";
 import { nodeIdOf, serviceOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import type { TestHost } from "../../support/cluster/test-hosts.ts";

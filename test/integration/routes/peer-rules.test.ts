@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
 import { must } from "../../../src/base/assert.ts";
 import { tryCommand } from "../../../src/base/command.ts";
-import { sendHaproxyCommand } from "../../../src/platform/worker/proxy/haproxy/send-command.ts";
-import { confirmCommand, peerCommands } from "../../../src/platform/worker/proxy/plans/peers.ts";
+import { sendHaproxyCommand } from "../../../src/platform/sites/worker/proxy/haproxy/send-command.ts";
+import {
+  confirmCommand,
+  peerCommands,
+} from "../../../src/platform/sites/worker/proxy/plans/peers.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { haproxyVersions } from "../../support/routes/haproxy-programs.ts";
 import { type PlainProxy, startPlainProxy } from "../../support/routes/plain-proxy.ts";

@@ -8,14 +8,14 @@ import { systemClock } from "../../../src/base/clock.ts";
 import { bindInNamespace } from "../../../src/base/kernel/namespace-socket.ts";
 import type { RequestRow } from "../../../src/gen/skep/RequestRow.ts";
 import type { RouteCount } from "../../../src/gen/skep/RouteCount.ts";
-import { addOutcomes, noOutcomes } from "../../../src/model/routes/route-outcomes.ts";
-import { sendHaproxyCommand } from "../../../src/platform/worker/proxy/haproxy/send-command.ts";
+import { addOutcomes, noOutcomes } from "../../../src/platform/sites/model/route-outcomes.ts";
+import { sendHaproxyCommand } from "../../../src/platform/sites/worker/proxy/haproxy/send-command.ts";
 import {
   droppedText,
   parseAccessLine,
-} from "../../../src/platform/worker/proxy/plans/access-log.ts";
-import { quotaCommand } from "../../../src/platform/worker/proxy/plans/request-log.ts";
-import { RouteWatch } from "../../../src/platform/worker/traffic/requests/route-watch.ts";
+} from "../../../src/platform/sites/worker/proxy/plans/access-log.ts";
+import { quotaCommand } from "../../../src/platform/sites/worker/proxy/plans/request-log.ts";
+import { RouteWatch } from "../../../src/platform/sites/worker/traffic/requests/route-watch.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { haproxyVersions } from "../../support/routes/haproxy-programs.ts";
 import { type PlainProxy, startPlainProxy } from "../../support/routes/plain-proxy.ts";

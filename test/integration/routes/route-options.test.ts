@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { sendHaproxyCommand } from "../../../src/platform/worker/proxy/haproxy/send-command.ts";
+import { sendHaproxyCommand } from "../../../src/platform/sites/worker/proxy/haproxy/send-command.ts";
 import { failed, getJson, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { proxyFolderOf, type TestHost } from "../../support/cluster/test-hosts.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";

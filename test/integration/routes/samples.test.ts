@@ -3,8 +3,11 @@ import { once } from "node:events";
 import { Agent, createServer, request, type Server } from "node:http";
 import { must } from "../../../src/base/assert.ts";
 import { bindInNamespace } from "../../../src/base/kernel/namespace-socket.ts";
-import { sendHaproxyCommand } from "../../../src/platform/worker/proxy/haproxy/send-command.ts";
-import { parseSamples, samplesCommand } from "../../../src/platform/worker/proxy/plans/samples.ts";
+import { sendHaproxyCommand } from "../../../src/platform/sites/worker/proxy/haproxy/send-command.ts";
+import {
+  parseSamples,
+  samplesCommand,
+} from "../../../src/platform/sites/worker/proxy/plans/samples.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { haproxyVersions } from "../../support/routes/haproxy-programs.ts";
 import { type PlainProxy, startPlainProxy } from "../../support/routes/plain-proxy.ts";

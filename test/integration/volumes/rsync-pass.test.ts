@@ -15,13 +15,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Level } from "level";
 import { sleep, systemClock } from "../../../src/base/clock.ts";
-import { Jail } from "../../../src/platform/worker/volumes/rsync/jail.ts";
+import { Jail } from "../../../src/platform/storage/worker/rsync/jail.ts";
 import {
   type PassOptions,
   runPass,
   takeInventory,
-} from "../../../src/platform/worker/volumes/rsync/pass.ts";
-import { folderSender } from "../../../src/platform/worker/volumes/rsync/sender.ts";
+} from "../../../src/platform/storage/worker/rsync/pass.ts";
+import { folderSender } from "../../../src/platform/storage/worker/rsync/sender.ts";
 import { describeFiles, makeAwkwardFiles } from "../../support/volumes/awkward-files.ts";
 
 describe("passes of rsync", function () {

@@ -4,7 +4,7 @@ import { toTimestamp } from "../../../src/model/time.ts";
 import {
   type CommandWithBackup,
   groupBackupCommands,
-} from "../../../src/platform/worker/volumes/backups/command-groups.ts";
+} from "../../../src/platform/backups/worker/command-groups.ts";
 import { reachesRepository, repositoryHost } from "./repository.ts";
 import type { TransferNode, TransferSurroundings } from "./transfers.ts";
 import type { SimCopy } from "./volume-oracle.ts";

@@ -1,6 +1,6 @@
 import type { Task } from "../../../src/gen/skep/Task.ts";
 import { isDown } from "../../../src/model/volumes/copies.ts";
-import type { CopyInfo } from "../../../src/platform/worker/volumes/commands/next-copy-step.ts";
+import type { CopyInfo } from "../../../src/platform/storage/worker/commands/next-copy-step.ts";
 import type { StoreView } from "../../../src/store/store-view.ts";
 
 /** A copy on a simulated disk. The writes to a volume are numbered, and a copy has those up to `rows`. */

@@ -2,20 +2,20 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import type { Clock } from "../../../src/base/clock.ts";
-import type { Snapshot } from "../../../src/base/restic/output.ts";
 import type { BackupReport } from "../../../src/gen/skep/BackupReport.ts";
 import type { VolumeOrder } from "../../../src/gen/skep/VolumeOrder.ts";
-import { dataTags, receiptTags } from "../../../src/model/backups/backup-series.ts";
-import { expiredSnapshotIds } from "../../../src/model/backups/expiry.ts";
 import { parseRetention } from "../../../src/model/backups/retention.ts";
 import { toTimestamp } from "../../../src/model/time.ts";
-import type { CommandWithBackup } from "../../../src/platform/worker/volumes/backups/command-groups.ts";
-import { groupBackupCommands } from "../../../src/platform/worker/volumes/backups/command-groups.ts";
-import type { VolumeAgent } from "../../../src/platform/worker/volumes/commands/volume-agent.ts";
+import { dataTags, receiptTags } from "../../../src/platform/backups/model/backup-series.ts";
+import { expiredSnapshotIds } from "../../../src/platform/backups/model/expiry.ts";
+import type { Snapshot } from "../../../src/platform/backups/restic/output.ts";
+import type { CommandWithBackup } from "../../../src/platform/backups/worker/command-groups.ts";
+import { groupBackupCommands } from "../../../src/platform/backups/worker/command-groups.ts";
+import type { VolumeAgent } from "../../../src/platform/storage/worker/commands/volume-agent.ts";
 import type {
   PartReport,
   VolumePart,
-} from "../../../src/platform/worker/volumes/commands/volume-part.ts";
+} from "../../../src/platform/storage/worker/commands/volume-part.ts";
 import { completeListing } from "../../support/volumes/complete-listing.ts";
 import { runCommand } from "./stand-ins/commands.ts";
 

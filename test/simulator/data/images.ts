@@ -2,7 +2,7 @@ import { hash } from "node:crypto";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { parseImageConfig } from "../../../src/image/parse-image-config.ts";
-import { heldImage } from "../../../src/platform/worker/images/inventory.ts";
+import { heldImage } from "../../../src/platform/images/worker/inventory.ts";
 import type { Registry } from "../../support/data-scenarios/commands/driver.ts";
 import { imageConfigs, movingTag } from "../../support/data-scenarios/commands/images.ts";
 import { images } from "../../support/data-scenarios/project.ts";

@@ -3,11 +3,11 @@ import { type Clock, sleep } from "../../../src/base/clock.ts";
 import type { ReceiveOrder } from "../../../src/gen/skep/ReceiveOrder.ts";
 import type { TransferReport } from "../../../src/gen/skep/TransferReport.ts";
 import type { VolumeOrder } from "../../../src/gen/skep/VolumeOrder.ts";
-import type { VolumeAgent } from "../../../src/platform/worker/volumes/commands/volume-agent.ts";
+import type { VolumeAgent } from "../../../src/platform/storage/worker/commands/volume-agent.ts";
 import type {
   PartReport,
   VolumePart,
-} from "../../../src/platform/worker/volumes/commands/volume-part.ts";
+} from "../../../src/platform/storage/worker/commands/volume-part.ts";
 import { runCommand } from "./stand-ins/commands.ts";
 
 /** Receives restores by a local copy, and moves by one in their final stage. The simulator of the cluster tests their passes and faults. */

@@ -5,7 +5,7 @@ import type { NodeForecast } from "../../../src/gen/skep/NodeForecast.ts";
 import { hasEnded, shouldRun } from "../../../src/manager/orchestrator/task-queries.ts";
 import { isGlobal } from "../../../src/model/service-mode.ts";
 import { toDuration } from "../../../src/model/time.ts";
-import { forecast } from "../../../src/platform/manager/health/forecast/forecast.ts";
+import { forecast } from "../../../src/platform/problems/manager/risks/forecast.ts";
 import type { StoreView } from "../../../src/store/store-view.ts";
 import type { SimAgent } from "../cluster/agent.ts";
 import type { SimManager } from "../cluster/manager.ts";

@@ -1,5 +1,5 @@
 import { defaultSwarmPort } from "../../../src/model/defaults.ts";
-import { noLeaderProblem } from "../../../src/platform/manager/health/problems/node-problems.ts";
+import { noLeaderProblem } from "../../../src/platform/problems/manager/detection/node-problems.ts";
 import { problemsOf } from "./check-problems.ts";
 import type { SimHost } from "./host.ts";
 import { Links } from "./links.ts";

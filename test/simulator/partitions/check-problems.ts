@@ -1,6 +1,6 @@
 import { must } from "../../../src/base/assert.ts";
 import type { Problem } from "../../../src/gen/skep/Problem.ts";
-import { findProblems } from "../../../src/platform/manager/health/problems/find-problems.ts";
+import { findProblems } from "../../../src/platform/problems/manager/detection/find-problems.ts";
 import type { SimHost } from "./host.ts";
 import type { Witness } from "./witness.ts";
 

@@ -1,6 +1,6 @@
 import type { Task } from "../../../src/gen/skep/Task.ts";
 import type { TaskState } from "../../../src/gen/skep/TaskState.ts";
-import type { CopyInfo } from "../../../src/platform/worker/volumes/commands/next-copy-step.ts";
+import type { CopyInfo } from "../../../src/platform/storage/worker/commands/next-copy-step.ts";
 
 /** The contents of a volume, counted in the time for which a server has written to it. */
 export interface Data {

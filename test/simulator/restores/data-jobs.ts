@@ -7,7 +7,7 @@ import { toTimestamp } from "../../../src/model/time.ts";
 import {
   type CommandWithBackup,
   groupBackupCommands,
-} from "../../../src/platform/worker/volumes/backups/command-groups.ts";
+} from "../../../src/platform/backups/worker/command-groups.ts";
 import type { Copy } from "./copies.ts";
 import type { Machine } from "./machine.ts";
 import { repository, type World } from "./world.ts";

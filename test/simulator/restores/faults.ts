@@ -1,6 +1,6 @@
 import { rebootLabel } from "../../../src/api/syntax/reboot-label.ts";
 import type { RestorePolicy } from "../../../src/model/backups/backup-labels.ts";
-import { validityMsOf } from "../../../src/platform/worker/volumes/leases/lease-rules.ts";
+import { validityMsOf } from "../../../src/platform/backups/worker/leases/lease-rules.ts";
 import { goodNetwork } from "../world/sim-network.ts";
 import type { Host } from "./host.ts";
 import type { Pause } from "./machine.ts";

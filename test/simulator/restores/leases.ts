@@ -2,7 +2,7 @@ import { type Clock, sleep } from "../../../src/base/clock.ts";
 import {
   NodeLeases,
   type NodeLeasesDeps,
-} from "../../../src/platform/worker/volumes/leases/node-leases.ts";
+} from "../../../src/platform/backups/worker/leases/node-leases.ts";
 import type { SimProcess } from "../world/sim-timeline.ts";
 import type { Machine } from "./machine.ts";
 import { callManager, type ManagerWorld } from "./manager.ts";

@@ -1,7 +1,7 @@
 import type { Clock } from "../../../src/base/clock.ts";
 import { type Logger, silentLogger } from "../../../src/base/log.ts";
-import type { AliveMark } from "../../../src/platform/manager/data/auto-restore/downtime-recorder.ts";
-import type { HeldLease } from "../../../src/platform/worker/volumes/leases/lease-rules.ts";
+import type { AliveMark } from "../../../src/platform/backups/manager/auto-restore/downtime-recorder.ts";
+import type { HeldLease } from "../../../src/platform/backups/worker/leases/lease-rules.ts";
 import { HostClock } from "../world/sim-clock.ts";
 import type { SimProcess } from "../world/sim-timeline.ts";
 import type { Copy, LocalTask, Server } from "./copies.ts";

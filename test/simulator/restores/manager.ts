@@ -3,16 +3,16 @@ import type { GetRenewalsRequest } from "../../../src/gen/skep/GetRenewalsReques
 import { ClusterClock } from "../../../src/manager/cluster-clock.ts";
 import type { ControlMethods } from "../../../src/manager/control/methods.ts";
 import { Leadership } from "../../../src/manager/leadership.ts";
-import { createControl } from "../../../src/platform/manager/control/all-methods.ts";
 import {
   DowntimeRecorder,
   type ManagerMachine,
-} from "../../../src/platform/manager/data/auto-restore/downtime-recorder.ts";
-import { LeaseServer } from "../../../src/platform/manager/data/auto-restore/lease-server.ts";
+} from "../../../src/platform/backups/manager/auto-restore/downtime-recorder.ts";
+import { LeaseServer } from "../../../src/platform/backups/manager/auto-restore/lease-server.ts";
+import { createControl } from "../../../src/platform/wiring/manager/control/all-methods.ts";
 import {
   type PlatformLeader,
   platformLeader,
-} from "../../../src/platform/manager/platform-leader.ts";
+} from "../../../src/platform/wiring/manager/platform-leader.ts";
 import type { ChannelPool } from "../../../src/rpc/channel-pool.ts";
 import type { HostWatches } from "../../../src/rpc/host-watch.ts";
 import { Store } from "../../../src/store/store.ts";

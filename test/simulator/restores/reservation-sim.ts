@@ -1,5 +1,5 @@
 import { must } from "../../../src/base/assert.ts";
-import { forecastSteps } from "../../../src/platform/manager/health/forecast/forecast.ts";
+import { forecastSteps } from "../../../src/platform/problems/manager/risks/forecast.ts";
 import type { WorldOptions } from "../cluster/world.ts";
 import { Host } from "./host.ts";
 import { Operator } from "./operator.ts";

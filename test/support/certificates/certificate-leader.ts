@@ -4,12 +4,12 @@ import type { CertificateState } from "../../../src/gen/skep/CertificateState.ts
 import type { SiteCertificate } from "../../../src/gen/skep/SiteCertificate.ts";
 import { withRequestDefaults } from "../../../src/manager/control/local-control.ts";
 import type { ControlMethods } from "../../../src/manager/control/methods.ts";
-import { certificateState } from "../../../src/model/certificates/certificate-state.ts";
-import { AcmeLoop } from "../../../src/platform/manager/certificates/acme/acme-loop.ts";
-import type { AcmeOrderBlocker } from "../../../src/platform/manager/certificates/acme/evaluate-name.ts";
-import { CertificateReconciler } from "../../../src/platform/manager/certificates/certificate-reconciler.ts";
-import type { DnsDeps } from "../../../src/platform/manager/certificates/dns/dns-proof.ts";
-import { createControl } from "../../../src/platform/manager/control/all-methods.ts";
+import { AcmeLoop } from "../../../src/platform/sites/manager/certificates/acme/acme-loop.ts";
+import type { AcmeOrderBlocker } from "../../../src/platform/sites/manager/certificates/acme/evaluate-name.ts";
+import { CertificateReconciler } from "../../../src/platform/sites/manager/certificates/certificate-reconciler.ts";
+import type { DnsDeps } from "../../../src/platform/sites/manager/certificates/dns/dns-proof.ts";
+import { certificateState } from "../../../src/platform/sites/model/certificates/certificate-state.ts";
+import { createControl } from "../../../src/platform/wiring/manager/control/all-methods.ts";
 import type { ClusterApi } from "../../../src/rest/backend/cluster-api.ts";
 import { ReconcileLoop } from "../../../src/store/reconcile-loop.ts";
 import { aCluster, aService, aServiceSpec } from "../fakes/builders.ts";

@@ -1,4 +1,4 @@
-import { noRepositoryError } from "../../../src/platform/manager/data/repository/no-repository.ts";
+import { noRepositoryError } from "../../../src/platform/backups/manager/repository/no-repository.ts";
 import type { SwarmRepository } from "../../../src/rest/backend/swarm-repository.ts";
 
 const refuse = (): Promise<never> => Promise.reject(noRepositoryError());

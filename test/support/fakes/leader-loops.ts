@@ -18,7 +18,7 @@ import {
 } from "../../../src/manager/orchestrator/task-queries.ts";
 import { withReason } from "../../../src/model/reasons.ts";
 import { toTimestamp } from "../../../src/model/time.ts";
-import { updateGates } from "../../../src/platform/manager/update-gates.ts";
+import { updateGates } from "../../../src/platform/wiring/manager/update-gates.ts";
 import { SchedulerLoop } from "../../../src/scheduler/scheduler-loop.ts";
 import { seededRandom } from "../seeded-random.ts";
 import { aCluster, aNode, aService, aServiceSpec } from "./builders.ts";

@@ -1,14 +1,17 @@
 import { silentLogger } from "../../../src/base/log.ts";
 import type { WatchMessage } from "../../../src/gen/skep/WatchMessage.ts";
-import type { EventRange, JournalSearch } from "../../../src/model/journal/journal-api.ts";
-import { Journal } from "../../../src/platform/manager/health/journal/journal.ts";
-import { encodeKey } from "../../../src/platform/manager/monitoring/history/store/row-source.ts";
+import { encodeKey } from "../../../src/platform/monitoring/manager/history/store/row-source.ts";
 import type {
   HistoryTables,
   Row,
   TableName,
   TimeRange,
-} from "../../../src/platform/manager/monitoring/history/store/tables.ts";
+} from "../../../src/platform/monitoring/manager/history/store/tables.ts";
+import { Journal } from "../../../src/platform/problems/manager/journal/journal.ts";
+import type {
+  EventRange,
+  JournalSearch,
+} from "../../../src/platform/problems/model/journal-api.ts";
 import { entryJson } from "../../../src/rest/history/journal/entry-json.ts";
 import type { MemoryStore } from "./memory-proposer.ts";
 

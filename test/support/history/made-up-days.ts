@@ -2,22 +2,22 @@ import { systemClock } from "../../../src/base/clock.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { systemRandom } from "../../../src/base/random.ts";
 import { StateDir } from "../../../src/daemon/state/state-dir.ts";
-import { HistoryStore } from "../../../src/platform/manager/monitoring/history/store/history-store.ts";
+import { HistoryStore } from "../../../src/platform/monitoring/manager/history/store/history-store.ts";
 import {
   type HistoryTables,
   tables,
-} from "../../../src/platform/manager/monitoring/history/store/tables.ts";
+} from "../../../src/platform/monitoring/manager/history/store/tables.ts";
 import {
   encodeFrame,
   entryOf,
-} from "../../../src/platform/manager/monitoring/history/time-series/frame.ts";
-import { frameId } from "../../../src/platform/manager/monitoring/history/time-series/pieces.ts";
+} from "../../../src/platform/monitoring/manager/history/time-series/frame.ts";
+import { frameId } from "../../../src/platform/monitoring/manager/history/time-series/pieces.ts";
 import {
   stepStartMs,
   tiers,
-} from "../../../src/platform/manager/monitoring/history/time-series/tiers.ts";
-import { TimeSeriesRecorder } from "../../../src/platform/manager/monitoring/history/time-series/time-series-recorder.ts";
-import type { Reading } from "../../../src/platform/manager/monitoring/metrics/reading.ts";
+} from "../../../src/platform/monitoring/manager/history/time-series/tiers.ts";
+import { TimeSeriesRecorder } from "../../../src/platform/monitoring/manager/history/time-series/time-series-recorder.ts";
+import type { Reading } from "../../../src/platform/monitoring/manager/metrics/reading.ts";
 
 export interface MadeUpDays {
   readonly days: number;

@@ -1,9 +1,9 @@
 import type { MetricsHistoryJson } from "../../../src/api/wire/metrics.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { systemRandom } from "../../../src/base/random.ts";
-import { metricsMethods } from "../../../src/platform/manager/control/metrics.ts";
-import { TimeSeriesRecorder } from "../../../src/platform/manager/monitoring/history/time-series/time-series-recorder.ts";
-import type { ClusterMetrics } from "../../../src/platform/manager/monitoring/metrics/cluster-metrics.ts";
+import { TimeSeriesRecorder } from "../../../src/platform/monitoring/manager/history/time-series/time-series-recorder.ts";
+import { metricsMethods } from "../../../src/platform/monitoring/manager/metric-methods.ts";
+import type { ClusterMetrics } from "../../../src/platform/monitoring/manager/metrics/cluster-metrics.ts";
 import { historyJson } from "../../../src/rest/translate/cluster/metrics.ts";
 import type { MemoryStore } from "../fakes/memory-proposer.ts";
 import { loneRecord } from "./made-up-days.ts";

@@ -5,9 +5,9 @@ import { must } from "../../../src/base/assert.ts";
 import type { DiskSpace } from "../../../src/base/disk-space.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { systemRandom } from "../../../src/base/random.ts";
-import { HistoryStore } from "../../../src/platform/manager/monitoring/history/store/history-store.ts";
-import { TimeSeriesRecorder } from "../../../src/platform/manager/monitoring/history/time-series/time-series-recorder.ts";
-import type { Reading, Subject } from "../../../src/platform/manager/monitoring/metrics/reading.ts";
+import { HistoryStore } from "../../../src/platform/monitoring/manager/history/store/history-store.ts";
+import { TimeSeriesRecorder } from "../../../src/platform/monitoring/manager/history/time-series/time-series-recorder.ts";
+import type { Reading, Subject } from "../../../src/platform/monitoring/manager/metrics/reading.ts";
 import { FakeClock } from "../fakes/fake-clock.ts";
 
 export const midnightMs = Date.UTC(2026, 2, 1);

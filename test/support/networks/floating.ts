@@ -1,7 +1,7 @@
 import { runCommand } from "../../../src/base/command.ts";
 import { linkIndex } from "../../../src/base/kernel/bpf.ts";
 import { inNetworkNamespace } from "../../../src/base/kernel/linux.ts";
-import { NeighbourSocket } from "../../../src/platform/worker/floating/neighbour-socket.ts";
+import { NeighbourSocket } from "../../../src/platform/sites/worker/floating/neighbour-socket.ts";
 import type { TestDaemon } from "../cluster/test-daemon.ts";
 import type { TestHost } from "../cluster/test-hosts.ts";
 import { until } from "../until.ts";

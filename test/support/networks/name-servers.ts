@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import dns2 from "dns2";
-import { askServer } from "../../../src/platform/manager/certificates/dns/ask-server.ts";
+import { askServer } from "../../../src/platform/sites/manager/certificates/dns/ask-server.ts";
 
 const { Packet } = dns2;
 type Entry = readonly [name: string, type: "A" | "NS" | "CNAME" | "TXT", value: string];

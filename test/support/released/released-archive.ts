@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { HeldLease } from "../../../src/platform/worker/volumes/leases/lease-rules.ts";
+import type { HeldLease } from "../../../src/platform/backups/worker/leases/lease-rules.ts";
 import { operator } from "../cluster/operator.ts";
 import { skep } from "../cluster/test-cluster.ts";
 import type { TestDaemon } from "../cluster/test-daemon.ts";

@@ -18,11 +18,14 @@ import type { Assignment, AssignmentInput } from "../../../src/gen/skep/Assignme
 import type { ProxyAssignmentInput } from "../../../src/gen/skep/ProxyAssignment.ts";
 import type { RouteExtrasInput } from "../../../src/gen/skep/RouteExtras.ts";
 import { routedPorts } from "../../../src/model/routes/service-routes.ts";
-import { Driver } from "../../../src/platform/worker/proxy/driver.ts";
-import { createProxyFolder, proxyUid } from "../../../src/platform/worker/proxy/haproxy/folder.ts";
-import { sendHaproxyCommand } from "../../../src/platform/worker/proxy/haproxy/send-command.ts";
-import { configFile } from "../../../src/platform/worker/proxy/plans/config.ts";
-import { planProxyConfig } from "../../../src/platform/worker/proxy/plans/desired-config.ts";
+import { Driver } from "../../../src/platform/sites/worker/proxy/driver.ts";
+import {
+  createProxyFolder,
+  proxyUid,
+} from "../../../src/platform/sites/worker/proxy/haproxy/folder.ts";
+import { sendHaproxyCommand } from "../../../src/platform/sites/worker/proxy/haproxy/send-command.ts";
+import { configFile } from "../../../src/platform/sites/worker/proxy/plans/config.ts";
+import { planProxyConfig } from "../../../src/platform/sites/worker/proxy/plans/desired-config.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
 import {
   type AssignmentSet,

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { must } from "../../../src/base/assert.ts";
-import type { CheckAction } from "../../../src/platform/worker/proxy/plans/health-checks.ts";
+import type { CheckAction } from "../../../src/platform/sites/worker/proxy/plans/health-checks.ts";
 import type {
   CheckResult,
   Observation,
-} from "../../../src/platform/worker/traffic/ejection/observations.ts";
+} from "../../../src/platform/sites/worker/traffic/ejection/observations.ts";
 import {
   type BackendState,
   planEjections,
-} from "../../../src/platform/worker/traffic/ejection/plan-ejections.ts";
+} from "../../../src/platform/sites/worker/traffic/ejection/plan-ejections.ts";
 
 /** A number is a good answer after so many seconds. */
 export type Reply = "good" | "error" | "refuse" | "hang" | number;

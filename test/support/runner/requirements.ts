@@ -29,7 +29,7 @@ export const rootFiles = [
   "unit/image/refused-layers",
   "unit/image/unpack",
   "unit/worker/make-container",
-  "unit/platform/worker/volumes/changed-options",
+  "unit/platform/storage/worker/changed-options",
   "unit/worker/volumes/volumes",
 ];
 
@@ -45,11 +45,11 @@ export const requirements: Readonly<Record<string, readonly string[]>> = {
     "contract/volumes",
     "unit/base/young-garbage",
     "unit/daemon/needed-ports",
-    "unit/platform/worker/durability",
+    "unit/platform/wiring/worker/durability",
     "unit/runtime/log-reader",
     "unit/runtime/record-exit",
     "unit/worker/containers/file-listings",
-    "unit/platform/worker/volumes/compare-folders",
+    "unit/platform/backups/worker/compare-folders",
   ],
   openssl: [
     "contract/ca/api-ca",

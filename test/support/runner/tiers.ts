@@ -22,7 +22,7 @@ export const slowFiles = [
   "contract/raft-transport",
   "unit/cli/env",
   "unit/daemon/dockerd-options", // It is fast, but `make test` does not install dockerd.
-  "unit/platform/manager/releases/leader-changes",
+  "unit/platform/deploys/manager/releases/leader-changes",
   "unit/raft/storage/level-log",
 ];
 

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { nodePassword } from "../../../src/platform/manager/data/repository/passwords.ts";
+import { nodePassword } from "../../../src/platform/backups/manager/repository/passwords.ts";
 import { skep } from "../cluster/test-cluster.ts";
 import type { TestDaemon } from "../cluster/test-daemon.ts";
 import { cheapKey } from "./cheap-key.ts";

@@ -6,11 +6,11 @@ import { silentLogger } from "../../../src/base/log.ts";
 import type { Task } from "../../../src/gen/skep/Task.ts";
 import type { VolumeOrder, VolumeOrderInput } from "../../../src/gen/skep/VolumeOrder.ts";
 import { containerIdOf } from "../../../src/model/task-name.ts";
-import { VolumeAgent } from "../../../src/platform/worker/volumes/commands/volume-agent.ts";
+import { VolumeAgent } from "../../../src/platform/storage/worker/commands/volume-agent.ts";
 import {
   type NeighbourTask,
   TaskVolumes,
-} from "../../../src/platform/worker/volumes/task-volumes.ts";
+} from "../../../src/platform/storage/worker/task-volumes.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
 import type { PrepareMounts } from "../../../src/worker/volumes/mount-preparer.ts";
 import type { VolumeUser } from "../../../src/worker/volumes/volume-users.ts";

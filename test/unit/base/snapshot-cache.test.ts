@@ -1,15 +1,18 @@
 import assert from "node:assert/strict";
 import { must } from "../../../src/base/assert.ts";
-import type { ResticAccess } from "../../../src/base/restic/access.ts";
-import { completeSnapshots } from "../../../src/base/restic/listing.ts";
-import type { Maintenance } from "../../../src/base/restic/maintenance.ts";
+import type { ResticAccess } from "../../../src/platform/backups/restic/access.ts";
+import { completeSnapshots } from "../../../src/platform/backups/restic/listing.ts";
+import type { Maintenance } from "../../../src/platform/backups/restic/maintenance.ts";
 import {
   parseSnapshots,
   parseSnapshotsInBatches,
   type Snapshot,
-} from "../../../src/base/restic/output.ts";
-import type { Restic } from "../../../src/base/restic/restic.ts";
-import { listSnapshots, SnapshotCache } from "../../../src/base/restic/snapshot-cache.ts";
+} from "../../../src/platform/backups/restic/output.ts";
+import type { Restic } from "../../../src/platform/backups/restic/restic.ts";
+import {
+  listSnapshots,
+  SnapshotCache,
+} from "../../../src/platform/backups/restic/snapshot-cache.ts";
 
 const range = (from: number, to: number): Snapshot[] =>
   Array.from({ length: to - from }, (_, at) => ({

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
-import { currentKeyId, parseSnapshots } from "../../../src/base/restic/output.ts";
 import { findListenConflict } from "../../../src/daemon/config/needed-ports.ts";
+import { currentKeyId, parseSnapshots } from "../../../src/platform/backups/restic/output.ts";
 
 describe("output of other programs that cannot be read", () => {
   const notLists = [

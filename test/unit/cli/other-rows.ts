@@ -263,7 +263,9 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     rest: [],
     rows: {
       "--directory": ["", "http://ca.test/"].map((url) => bad("--directory", url, "https://")),
-      "--email": { none: "the leader checks it: see test/unit/platform/manager/certificates" },
+      "--email": {
+        none: "the leader checks it: see test/unit/platform/sites/manager/certificates",
+      },
       "--dns-hook": [bad("--dns-hook", "", "the name of a service")],
       "--dns-domain": byLeader,
       "--dns-resolver": byLeader,
@@ -538,7 +540,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     rest: ["shop.test"],
     rows: {
       "--page": [bad("--page", "/does/not/exist", file)],
-      "--allow": { none: "the leader checks it: see test/unit/platform/manager/routes" },
+      "--allow": { none: "the leader checks it: see test/unit/platform/sites/manager/routes" },
     },
   },
   "job ls": { rest: [], rows: list },

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { invitation } from "../../../src/cli/user/invitation.ts";
-import { clusterStateDigest } from "../../../src/platform/manager/data/repository/schedule.ts";
+import { clusterStateDigest } from "../../../src/platform/backups/manager/repository/schedule.ts";
 import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
 import { anSshKey, sshKeyOf } from "../../support/fakes/ssh-keys.ts";
 import { tempFolder } from "../../support/folders.ts";

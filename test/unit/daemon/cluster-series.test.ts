@@ -6,7 +6,7 @@ import { clusterSeries } from "../../../src/daemon/metrics/cluster-series.ts";
 import * as families from "../../../src/daemon/metrics/families.ts";
 import { checkMetricsPort } from "../../../src/model/metrics-port.ts";
 import { usageAt } from "../../../src/model/usage.ts";
-import { ClusterMetrics } from "../../../src/platform/manager/monitoring/metrics/cluster-metrics.ts";
+import { ClusterMetrics } from "../../../src/platform/monitoring/manager/metrics/cluster-metrics.ts";
 import { projectRoot } from "../../support/cluster/test-daemon.ts";
 import { aNode, aService, aServiceSpec, aTask, aTaskSpec } from "../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { silentLogger } from "../../../src/base/log.ts";
-import type { Snapshot } from "../../../src/base/restic/output.ts";
 import { ManagerRole } from "../../../src/daemon/cluster/manager-role.ts";
 import { KeyPruningLog } from "../../../src/daemon/keys/key-pruning-log.ts";
 import { forgetBackups } from "../../../src/daemon/repository/forget-backups.ts";
-import { ImageSaver } from "../../../src/daemon/saved-images/image-saver.ts";
-import { imageTags } from "../../../src/platform/manager/data/repository/image-snapshots.ts";
+import { ImageSaver } from "../../../src/platform/backups/daemon/saved-images/image-saver.ts";
+import { imageTags } from "../../../src/platform/backups/manager/repository/image-snapshots.ts";
+import type { Snapshot } from "../../../src/platform/backups/restic/output.ts";
 import { aCluster } from "../../support/fakes/builders.ts";
 import { inOrder, Steps, success } from "../../support/fakes/faults.ts";
 import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";

@@ -2,8 +2,11 @@ import { strict as assert } from "node:assert";
 import { text as textOf } from "node:stream/consumers";
 import { DaemonMetrics } from "../../../src/daemon/metrics/daemon-metrics.ts";
 import { serveMetrics } from "../../../src/daemon/metrics/metrics-server.ts";
-import { problemOf, swarmSubject } from "../../../src/platform/manager/health/problems/problem.ts";
-import { ClusterMetrics } from "../../../src/platform/manager/monitoring/metrics/cluster-metrics.ts";
+import { ClusterMetrics } from "../../../src/platform/monitoring/manager/metrics/cluster-metrics.ts";
+import {
+  problemOf,
+  swarmSubject,
+} from "../../../src/platform/problems/manager/detection/problem.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 

@@ -8,7 +8,7 @@ import type { FetchStores } from "../../../src/image/downloads/layer-fetch.ts";
 import { LayerStore } from "../../../src/image/layer-store.ts";
 import { type VerifiedOffer, verifyOffer } from "../../../src/image/peers/image-offer.ts";
 import { IncomingImage, type ReadBlob } from "../../../src/image/peers/incoming-image.ts";
-import { heldImage, limitInventory } from "../../../src/platform/worker/images/inventory.ts";
+import { heldImage, limitInventory } from "../../../src/platform/images/worker/inventory.ts";
 import { tempFolder } from "../../support/folders.ts";
 import { packTar, sha256, testImageConfig } from "../../support/images/test-image.ts";
 

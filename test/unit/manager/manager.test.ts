@@ -11,7 +11,7 @@ import {
   joinRaft,
   raftMembershipHandlers,
 } from "../../../src/manager/membership/raft-membership.ts";
-import { ManagerPlatform } from "../../../src/platform/manager/manager-platform.ts";
+import { ManagerPlatform } from "../../../src/platform/wiring/manager/manager-platform.ts";
 import type { ServiceHandlers } from "../../../src/rpc/api.ts";
 import { ChannelPool } from "../../../src/rpc/channel-pool.ts";
 import { aNetwork, aNode, aTask } from "../../support/fakes/builders.ts";

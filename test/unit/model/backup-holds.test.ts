@@ -1,9 +1,13 @@
 import assert from "node:assert/strict";
-import type { Snapshot } from "../../../src/base/restic/output.ts";
-import { backupsAmong, dataTags, receiptTags } from "../../../src/model/backups/backup-series.ts";
-import { expiredSnapshotIds } from "../../../src/model/backups/expiry.ts";
-import { holdTags, unreadablePlaceholder } from "../../../src/model/backups/holds.ts";
-import { orderTag } from "../../../src/model/backups/snapshot-tags.ts";
+import {
+  backupsAmong,
+  dataTags,
+  receiptTags,
+} from "../../../src/platform/backups/model/backup-series.ts";
+import { expiredSnapshotIds } from "../../../src/platform/backups/model/expiry.ts";
+import { holdTags, unreadablePlaceholder } from "../../../src/platform/backups/model/holds.ts";
+import { orderTag } from "../../../src/platform/backups/model/snapshot-tags.ts";
+import type { Snapshot } from "../../../src/platform/backups/restic/output.ts";
 import { completeListing } from "../../support/volumes/complete-listing.ts";
 
 /** A backup of the volumes "data" and "wal". Only the first changes. */

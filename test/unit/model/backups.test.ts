@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { must } from "../../../src/base/assert.ts";
-import type { Snapshot } from "../../../src/base/restic/output.ts";
 import { parseBackupChoice } from "../../../src/cli/volume/backup-choice.ts";
 import { backupLabelProblem, nextBackupMs } from "../../../src/model/backups/backup-labels.ts";
+import { expiredBackups, parseRetention } from "../../../src/model/backups/retention.ts";
 import {
   backupsAmong,
   chooseBackup,
   dataTags,
   receiptTags,
-} from "../../../src/model/backups/backup-series.ts";
-import { chooseBackupSet } from "../../../src/model/backups/backup-set.ts";
-import { expiredSnapshotIds } from "../../../src/model/backups/expiry.ts";
-import { expiredBackups, parseRetention } from "../../../src/model/backups/retention.ts";
+} from "../../../src/platform/backups/model/backup-series.ts";
+import { chooseBackupSet } from "../../../src/platform/backups/model/backup-set.ts";
+import { expiredSnapshotIds } from "../../../src/platform/backups/model/expiry.ts";
+import type { Snapshot } from "../../../src/platform/backups/restic/output.ts";
 import { completeListing } from "../../support/volumes/complete-listing.ts";
 
 const hosts = { host: "us", earlierHosts: ["parent"] };

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { counterpartOf } from "../../../src/model/backups/counterpart.ts";
+import { counterpartOf } from "../../../src/platform/backups/model/counterpart.ts";
 
 describe("the counterpart of a volume in a restore into another", () => {
   const rows: [source: string, target: string, companion: string, want?: string][] = [

@@ -1,7 +1,7 @@
 import { must } from "../../../src/base/assert.ts";
 import { databaseOf, withDatabaseClassification } from "../../../src/model/database.ts";
 import { table } from "../../support/tables.ts";
-import { aMounter, type Mounting } from "../platform/manager/data/volumes/mounting-services.ts";
+import { aMounter, type Mounting } from "../platform/storage/manager/volumes/mounting-services.ts";
 
 table(
   "whether a service persists to an anonymous volume",

@@ -1,8 +1,11 @@
 import { must } from "../../../src/base/assert.ts";
-import { dataTags } from "../../../src/model/backups/backup-series.ts";
-import { expiredSnapshotIds } from "../../../src/model/backups/expiry.ts";
 import { parseRetention } from "../../../src/model/backups/retention.ts";
-import { defaultScheduleTag, receiptTag } from "../../../src/model/backups/snapshot-tags.ts";
+import { dataTags } from "../../../src/platform/backups/model/backup-series.ts";
+import { expiredSnapshotIds } from "../../../src/platform/backups/model/expiry.ts";
+import {
+  defaultScheduleTag,
+  receiptTag,
+} from "../../../src/platform/backups/model/snapshot-tags.ts";
 import { table } from "../../support/tables.ts";
 import { completeListing } from "../../support/volumes/complete-listing.ts";
 

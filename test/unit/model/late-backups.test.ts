@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import type { VolumeBackups } from "../../../src/gen/skep/VolumeBackups.ts";
+import { withRestored } from "../../../src/model/backups/abandoned-runs.ts";
+import { toTimestamp } from "../../../src/model/time.ts";
+import { noBackups } from "../../../src/platform/backups/manager/plan-backup.ts";
 import {
   isLateAmong,
   lateRunsOf,
   withAbandoned,
   withoutSettled,
-  withRestored,
-} from "../../../src/model/backups/late-backups.ts";
-import { toTimestamp } from "../../../src/model/time.ts";
-import { noBackups } from "../../../src/platform/manager/data/backups/plan-backup.ts";
+} from "../../../src/platform/backups/model/late-backups.ts";
 import { aVolume } from "../../support/fakes/states.ts";
 import { table } from "../../support/tables.ts";
 

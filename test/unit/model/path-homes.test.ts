@@ -4,12 +4,12 @@ import type { PathAnswerInput } from "../../../src/gen/skep/PathAnswer.ts";
 import type { Service, ServiceInput } from "../../../src/gen/skep/Service.ts";
 import { failoverMountsOf } from "../../../src/model/host-paths/failover-mounts.ts";
 import { pathConstraintOf } from "../../../src/model/host-paths/path-constraint.ts";
-import { planPathHomes } from "../../../src/platform/manager/data/volumes/plan-path-homes.ts";
-import { pinnedReplicaWarnings } from "../../../src/platform/manager/data/volumes/replica-warnings.ts";
+import { planPathHomes } from "../../../src/platform/storage/manager/volumes/plan-path-homes.ts";
+import { pinnedReplicaWarnings } from "../../../src/platform/storage/manager/volumes/replica-warnings.ts";
 import type { State } from "../../support/fakes/states.ts";
 import { aHolder, stateWith } from "../../support/fakes/states.ts";
 import { having, table } from "../../support/tables.ts";
-import type { Mounting } from "../platform/manager/data/volumes/mounting-services.ts";
+import type { Mounting } from "../platform/storage/manager/volumes/mounting-services.ts";
 import {
   aDeviceMount,
   aHostWithPath,
@@ -18,7 +18,7 @@ import {
   aTaskOf,
   scaledTo,
   withServiceLabels,
-} from "../platform/manager/data/volumes/mounting-services.ts";
+} from "../platform/storage/manager/volumes/mounting-services.ts";
 
 const answers: Record<string, PathAnswerInput> = {
   files: {},

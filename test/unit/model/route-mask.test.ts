@@ -1,5 +1,5 @@
 import type { Route } from "../../../src/gen/skep/Route.ts";
-import { unmaskRoute } from "../../../src/model/routes/route-mask.ts";
+import { unmaskRoute } from "../../../src/platform/sites/model/route-mask.ts";
 import { type Parts, partOf, table } from "../../support/tables.ts";
 
 const nobody = ["255.255.255.255/32"];

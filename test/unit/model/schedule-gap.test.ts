@@ -1,4 +1,4 @@
-import { longestGapMs } from "../../../src/model/backups/schedule-gap.ts";
+import { longestGapMs } from "../../../src/platform/backups/model/schedule-gap.ts";
 import { table } from "../../support/tables.ts";
 
 const [minute, hour, day] = [60_000, 3_600_000, 86_400_000];

@@ -6,8 +6,8 @@ import { type ImageDefaults, imageTraitsOf } from "../../../src/api/syntax/image
 import { must } from "../../../src/base/assert.ts";
 import type { ContainerSpecInput } from "../../../src/gen/skep/ContainerSpec.ts";
 import { databaseOf, withImageFacts, withImageTraits } from "../../../src/model/database.ts";
-import { missedMountOf } from "../../../src/model/managed/missed-mount.ts";
 import { managedFoldersOf } from "../../../src/model/mounts/managed-paths.ts";
+import { missedMountOf } from "../../../src/platform/storage/model/missed-mount.ts";
 import { specOf, volume } from "../../support/fakes/database-specs.ts";
 import { table } from "../../support/tables.ts";
 import { testdataFolder } from "../../support/testdata.ts";

@@ -3,8 +3,8 @@ import { exclusiveFilesOf } from "../../../src/model/database-files.ts";
 import { storageKeyOn } from "../../../src/model/host-paths/locations.ts";
 import { aHost } from "../../support/fakes/states.ts";
 import { table } from "../../support/tables.ts";
-import type { Mounting } from "../platform/manager/data/volumes/mounting-services.ts";
-import { aMounter } from "../platform/manager/data/volumes/mounting-services.ts";
+import type { Mounting } from "../platform/storage/manager/volumes/mounting-services.ts";
+import { aMounter } from "../platform/storage/manager/volumes/mounting-services.ts";
 
 table(
   "the location in a volume's options",

@@ -36,7 +36,7 @@ import {
   scaledTo,
   stopped,
   usedBy,
-} from "../platform/manager/data/volumes/mounting-services.ts";
+} from "../platform/storage/manager/volumes/mounting-services.ts";
 
 type Given = [Service, State?, TaskInput?];
 

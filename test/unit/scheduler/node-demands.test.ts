@@ -25,7 +25,7 @@ import { partitionBy } from "../../../src/scheduler/spread.ts";
 import { aNode, aTask, aTaskSpec } from "../../support/fakes/builders.ts";
 import { aHost, aTaskSpecMounting } from "../../support/fakes/states.ts";
 import { having, partOf, table } from "../../support/tables.ts";
-import { pending } from "../platform/manager/data/volumes/mounting-services.ts";
+import { pending } from "../platform/storage/manager/volumes/mounting-services.ts";
 
 const bound = { publishMode: "HOST", publishedPort: 80, hostIp: "10.0.0.1" } as const;
 const publishing = (port: PortConfigInput) => aTask({ endpoint: { spec: { ports: [port] } } });

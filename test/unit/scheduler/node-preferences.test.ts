@@ -9,7 +9,7 @@ import { schedule } from "../../../src/scheduler/schedule.ts";
 import { aNetwork, aTask, aTaskSpec } from "../../support/fakes/builders.ts";
 import { aHost } from "../../support/fakes/states.ts";
 import { partOf, table } from "../../support/tables.ts";
-import { pending } from "../platform/manager/data/volumes/mounting-services.ts";
+import { pending } from "../platform/storage/manager/volumes/mounting-services.ts";
 
 const member = { networks: [{ networkId: "network1" }] };
 const pair = partOf<BrokenPair>({ nodes: [aHost(1), aHost(2)], isEncrypted: false });

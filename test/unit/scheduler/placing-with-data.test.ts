@@ -31,7 +31,7 @@ import {
   pending,
   stopped,
   usedBy,
-} from "../platform/manager/data/volumes/mounting-services.ts";
+} from "../platform/storage/manager/volumes/mounting-services.ts";
 
 function placed([service, given, task]: [Service, State?, TaskInput?]): string {
   const view = stateWithData({ service: [service], volume: [aVolume(usedBy("db"))], ...given });

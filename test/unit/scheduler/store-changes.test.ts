@@ -12,7 +12,7 @@ import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 import { aVolume } from "../../support/fakes/states.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 import { partOf, table } from "../../support/tables.ts";
-import { aMounter, pending } from "../platform/manager/data/volumes/mounting-services.ts";
+import { aMounter, pending } from "../platform/storage/manager/volumes/mounting-services.ts";
 
 const running = aTask();
 const statusOf = (status: TaskStatusInput) => ({ status: aTask({ status }).status });

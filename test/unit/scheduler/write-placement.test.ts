@@ -17,7 +17,7 @@ import {
   aTaskOf,
   pending,
   usedBy,
-} from "../platform/manager/data/volumes/mounting-services.ts";
+} from "../platform/storage/manager/volumes/mounting-services.ts";
 
 const now = { seconds: 5, nanos: 0 };
 

@@ -6,17 +6,17 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { UpdateServiceRequestInput } from "../../../gen/skep/UpdateServiceRequest.ts";
 import { findForeignBuild } from "../../../model/images/foreign-builds.ts";
-import { withStoredLogin } from "../../../model/images/stored-login.ts";
 import { withMetadataLabelOf } from "../../../model/networks/cloud-metadata.ts";
 import { hostNetwork } from "../../../model/networks/host-network.ts";
 import { specName } from "../../../model/object-name.ts";
-import { filesOfRoutes, type RouteFile } from "../../../model/routes/route-options.ts";
 import { routesOf } from "../../../model/routes/service-routes.ts";
 import {
   revisionHistoryOf,
   specAfterRollback,
   specOfRevision,
 } from "../../../model/specs/revisions.ts";
+import { withStoredLogin } from "../../../platform/images/model/stored-login.ts";
+import { filesOfRoutes, type RouteFile } from "../../../platform/sites/model/route-options.ts";
 import type { ClusterApi } from "../../backend/cluster-api.ts";
 import { noFilters } from "../../translate/cluster/list-filters.ts";
 import { withDefaults } from "../../translate/services/service-defaults.ts";

@@ -1,8 +1,8 @@
 import { stackLabel } from "../../../api/syntax/stack-label.ts";
 import type { RestoreVolumeRequestInput } from "../../../gen/skep/RestoreVolumeRequest.ts";
 import type { VolumeInfo } from "../../../gen/skep/VolumeInfo.ts";
-import type { VolumeBackup } from "../../../model/backups/backup-series.ts";
 import { declaredOwnerOf } from "../../../model/volumes/owner.ts";
+import type { VolumeBackup } from "../../../platform/backups/model/backup-series.ts";
 import type { ClusterApi } from "../../backend/cluster-api.ts";
 import { type RequiredRight, requiresAdmin } from "../refusal.ts";
 import { readStackNames } from "./authorize-service.ts";

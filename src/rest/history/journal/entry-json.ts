@@ -3,8 +3,8 @@ import type { JournalEntryJson, JournalKind } from "../../../api/wire/history.ts
 import { formatDuration } from "../../../base/duration.ts";
 import { clausesOf } from "../../../base/message-layout.ts";
 import { utcTimeText } from "../../../base/utc-time.ts";
-import type { Entry, FieldChange, JournalEvent } from "../../../model/journal/entry.ts";
-import type { Series } from "../../../model/journal/journal-api.ts";
+import type { Entry, FieldChange, JournalEvent } from "../../../platform/problems/model/entry.ts";
+import type { Series } from "../../../platform/problems/model/journal-api.ts";
 import { journalActions } from "./journal-actions.ts";
 
 /** Longer lists are cut off with "and N more". */

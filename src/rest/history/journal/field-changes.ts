@@ -1,6 +1,6 @@
 import { flattenObject } from "../../../api/specs/flatten-spec.ts";
 import { mayBePassword } from "../../../api/syntax/diff-values.ts";
-import type { FieldChange } from "../../../model/journal/entry.ts";
+import type { FieldChange } from "../../../platform/problems/model/entry.ts";
 
 type FlatFields = ReadonlyMap<string, string>;
 

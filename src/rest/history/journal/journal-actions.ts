@@ -1,5 +1,5 @@
 import type { JournalKind } from "../../../api/wire/history.ts";
-import type { TargetKind } from "../../../model/journal/journal-api.ts";
+import type { TargetKind } from "../../../platform/problems/model/journal-api.ts";
 import type { JsonObject } from "../../translate/fields/json-object.ts";
 
 /** Describes how the journal (the swarm's change history) records and displays the requests of one route. */

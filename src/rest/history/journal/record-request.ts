@@ -1,8 +1,8 @@
 import { stackLabel } from "../../../api/syntax/stack-label.ts";
 import { clientHeader } from "../../../api/wire/release.ts";
 import { newId } from "../../../base/ids.ts";
-import { type RequestEvent, removalId } from "../../../model/journal/entry.ts";
-import type { Target } from "../../../model/journal/journal-api.ts";
+import { type RequestEvent, removalId } from "../../../platform/problems/model/entry.ts";
+import type { Target } from "../../../platform/problems/model/journal-api.ts";
 import type { Caller } from "../../access/caller.ts";
 import { findContainer } from "../../find-container.ts";
 import { queryFlag } from "../../http/query.ts";

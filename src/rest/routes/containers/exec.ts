@@ -1,11 +1,11 @@
 import { newContainerId } from "../../../base/ids.ts";
+import { containerIdOf } from "../../../model/task-name.ts";
 import {
   checkCanExec,
   lostExitCode,
   mayHaveStarted,
   unknownOutcome,
-} from "../../../model/task-exec.ts";
-import { containerIdOf } from "../../../model/task-name.ts";
+} from "../../../platform/exec/model/task-exec.ts";
 import type { ExecOptions, StdioSession } from "../../backend/containers.ts";
 import type { ExecRecord } from "../../exec-registry.ts";
 import { findContainer } from "../../find-container.ts";

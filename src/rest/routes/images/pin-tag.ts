@@ -12,7 +12,7 @@ import {
   withImage,
 } from "../../../model/images/followed-tag.ts";
 import { imageKey } from "../../../model/images/image-key.ts";
-import { withStoredLogin } from "../../../model/images/stored-login.ts";
+import { withStoredLogin } from "../../../platform/images/model/stored-login.ts";
 import type { Backend } from "../../backend.ts";
 import type { RestRequest } from "../../http/request.ts";
 import { refuseTagConflict, registryTimeoutMs, resolveImageName } from "./resolve-name.ts";

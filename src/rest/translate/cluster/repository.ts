@@ -2,8 +2,8 @@ import type { RepositoryDamageJson, RepositoryJson } from "../../../api/wire/swa
 import type { RepositoryAccess } from "../../../gen/skep/RepositoryAccess.ts";
 import type { RepositoryDamage } from "../../../gen/skep/RepositoryDamage.ts";
 import type { RepositorySpec } from "../../../gen/skep/RepositorySpec.ts";
-import { swarmIntervalMs } from "../../../model/backups/swarm-interval.ts";
 import { toDuration } from "../../../model/time.ts";
+import { swarmIntervalMs } from "../../../platform/backups/model/swarm-interval.ts";
 import type { RepositoryData } from "../../backend/swarm-repository.ts";
 import { readBase64 } from "../fields/base64.ts";
 import type { JsonObject } from "../fields/json-object.ts";

@@ -2,7 +2,7 @@ import type { BackupStatusJson, VolumeBackupJson } from "../../../api/wire/volum
 import { defined } from "../../../base/defined.ts";
 import type { GetBackupStatusResponse } from "../../../gen/skep/GetBackupStatusResponse.ts";
 import type { Verification } from "../../../gen/skep/Verification.ts";
-import type { VolumeBackup } from "../../../model/backups/backup-series.ts";
+import type { VolumeBackup } from "../../../platform/backups/model/backup-series.ts";
 import { millisJson, timestampJson } from "../fields/time.ts";
 
 const phases = {

@@ -6,7 +6,7 @@ import type { TaskState } from "../../../../src/gen/skep/TaskState.ts";
 import { isTerminal, taskStateOrder } from "../../../../src/model/task-state.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
 import { namedVolumesOf } from "../../../../src/model/volumes/task-volumes.ts";
-import { describeCopy } from "../../../../src/platform/worker/volumes/commands/inventory.ts";
+import { describeCopy } from "../../../../src/platform/storage/worker/commands/inventory.ts";
 import { workerNode } from "../../cluster/agent.ts";
 import type { SimLeader } from "../../data/manager.ts";
 

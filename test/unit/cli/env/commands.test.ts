@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
-import { clusterStateDigest } from "../../../../src/platform/manager/data/repository/schedule.ts";
+import { clusterStateDigest } from "../../../../src/platform/backups/manager/repository/schedule.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
 import { checkout, fileIn, idle, VariableStack } from "./variable-stack.ts";
 

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { silentLogger } from "../../../../src/base/log.ts";
 import { startOrchestration } from "../../../../src/manager/orchestrator/orchestration.ts";
-import { updateGates } from "../../../../src/platform/manager/update-gates.ts";
+import { updateGates } from "../../../../src/platform/wiring/manager/update-gates.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 import { checkout, fileIn, idle, VariableStack } from "./variable-stack.ts";

@@ -27,7 +27,7 @@ import { routesOfNodes } from "../../../../src/model/networks/node-routes.ts";
 import { aCluster, aNetwork, aService, aTask } from "../../../support/fakes/builders.ts";
 import { aHost, aRoutedService, stateWith } from "../../../support/fakes/states.ts";
 import { having, table } from "../../../support/tables.ts";
-import { aTaskOf } from "../../platform/manager/data/volumes/mounting-services.ts";
+import { aTaskOf } from "../../platform/storage/manager/volumes/mounting-services.ts";
 
 const withSubnets = (ipv6Enabled: boolean, ...configs: IpamConfigInput[]) => ({
   ipv6Enabled,

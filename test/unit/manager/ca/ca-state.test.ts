@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { isClusterError } from "../../../../src/base/errors.ts";
 import { createCaState } from "../../../../src/manager/ca/ca-state.ts";
 import { timestampMs } from "../../../../src/model/time.ts";
-import { createControl } from "../../../../src/platform/manager/control/all-methods.ts";
+import { createControl } from "../../../../src/platform/wiring/manager/control/all-methods.ts";
 import type { Store } from "../../../../src/store/store.ts";
 import { CaFixture } from "../../../support/certificates/ca-fixtures.ts";
 import { aNode } from "../../../support/fakes/builders.ts";

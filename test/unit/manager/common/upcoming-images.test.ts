@@ -3,7 +3,7 @@ import type { NodeInput } from "../../../../src/gen/skep/Node.ts";
 import type { TaskState } from "../../../../src/gen/skep/TaskState.ts";
 import type { UpdateState } from "../../../../src/gen/skep/UpdateState.ts";
 import { upcomingImages } from "../../../../src/manager/common/upcoming-images.ts";
-import { authorizeImageRead } from "../../../../src/platform/manager/images/image-catalog.ts";
+import { authorizeImageRead } from "../../../../src/platform/images/manager/image-catalog.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { ClusterError } from "../../../../src/base/errors.ts";
 import { type ControlApi, createControlApi } from "../../../../src/manager/control/control-api.ts";
 import type { ControlMethods } from "../../../../src/manager/control/methods.ts";
-import { createControl } from "../../../../src/platform/manager/control/all-methods.ts";
+import { createControl } from "../../../../src/platform/wiring/manager/control/all-methods.ts";
 import { FakeClock } from "../../../support/fakes/fake-clock.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";

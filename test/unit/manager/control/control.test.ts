@@ -4,7 +4,7 @@ import { isClusterError } from "../../../../src/base/errors.ts";
 import type { ServiceSpec, ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { TaskState } from "../../../../src/gen/skep/TaskState.ts";
 import type { ControlMethods } from "../../../../src/manager/control/methods.ts";
-import { createControl } from "../../../../src/platform/manager/control/all-methods.ts";
+import { createControl } from "../../../../src/platform/wiring/manager/control/all-methods.ts";
 import { CaFixture } from "../../../support/certificates/ca-fixtures.ts";
 import {
   aCluster,

@@ -9,7 +9,7 @@ import { earlierVersionWarnings } from "../../../../src/manager/control/service-
 import { aService, aServiceSpec, aTaskSpec } from "../../../support/fakes/builders.ts";
 import { aFile, aNamedService, type State, stateWith } from "../../../support/fakes/states.ts";
 import { having, partOf, refused, table } from "../../../support/tables.ts";
-import { ofShop } from "../../platform/manager/data/volumes/mounting-services.ts";
+import { ofShop } from "../../platform/storage/manager/volumes/mounting-services.ts";
 
 const [current, earlier] = [
   aFile("key", "a"),

@@ -12,7 +12,7 @@ import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { aHolder, aHost, aVolume, down } from "../../../support/fakes/states.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 import { having, partOf, table } from "../../../support/tables.ts";
-import { usedBy } from "../../platform/manager/data/volumes/mounting-services.ts";
+import { usedBy } from "../../platform/storage/manager/volumes/mounting-services.ts";
 
 const unused = { readBarrier: async () => {}, random: seededRandom(1) };
 

@@ -37,7 +37,7 @@ import { accepted, having, partOf, refused, table } from "../../../support/table
 import {
   aReleaseOf,
   leaderContext,
-} from "../../platform/manager/data/volumes/mounting-services.ts";
+} from "../../platform/storage/manager/volumes/mounting-services.ts";
 
 const aLeader = () => ({
   ...createMemoryStore(),

@@ -3,7 +3,7 @@ import type { PortConfigInput } from "../../../../src/gen/skep/PortConfig.ts";
 import type { ServiceInput } from "../../../../src/gen/skep/Service.ts";
 import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
 import { countTasks } from "../../../../src/manager/control/service-counts.ts";
-import { withHeldPortNotes } from "../../../../src/platform/manager/control/held-port-notes.ts";
+import { withHeldPortNotes } from "../../../../src/platform/wiring/manager/control/held-port-notes.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
 import { aHost, down, stateWith } from "../../../support/fakes/states.ts";
 import { table } from "../../../support/tables.ts";

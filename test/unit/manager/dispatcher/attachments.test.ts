@@ -9,7 +9,7 @@ import { endpointsOfTask } from "../../../../src/manager/dispatcher/assignment-i
 import { NetworkAttacher } from "../../../../src/manager/dispatcher/network-attacher.ts";
 import type { AttachmentRequest } from "../../../../src/manager/dispatcher/plan-attachment.ts";
 import { planAttachmentReap } from "../../../../src/manager/orchestrator/attachments.ts";
-import { createControl } from "../../../../src/platform/manager/control/all-methods.ts";
+import { createControl } from "../../../../src/platform/wiring/manager/control/all-methods.ts";
 import { nodeInfoOf } from "../../../../src/scheduler/node-info.ts";
 import { schedule } from "../../../../src/scheduler/schedule.ts";
 import { aCluster, aNetwork, aNode, aService, aTask } from "../../../support/fakes/builders.ts";

@@ -32,7 +32,7 @@ import {
   stateWith,
 } from "../../../support/fakes/states.ts";
 import { having, partOf, table } from "../../../support/tables.ts";
-import { aTaskOf, pending } from "../../platform/manager/data/volumes/mounting-services.ts";
+import { aTaskOf, pending } from "../../platform/storage/manager/volumes/mounting-services.ts";
 
 table("a task is assigned", (given: TaskInput) => isAssigned(aTask(given)), {
   "with a node": [{}, true],

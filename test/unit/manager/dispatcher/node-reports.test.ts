@@ -25,7 +25,7 @@ import { aNetwork, aNode, aTask } from "../../../support/fakes/builders.ts";
 import { createBareStore } from "../../../support/fakes/memory-proposer.ts";
 import { aHost, down, stateWith } from "../../../support/fakes/states.ts";
 import { accepted, having, refused, table } from "../../../support/tables.ts";
-import { reconnecting } from "../../platform/manager/data/volumes/mounting-services.ts";
+import { reconnecting } from "../../platform/storage/manager/volumes/mounting-services.ts";
 
 const path = { nodeId: "node2", isEncrypted: false, sinceMs: 1 };
 const on = (networkId: string) => ({ attachments: [{ networkId }] });

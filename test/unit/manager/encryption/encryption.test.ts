@@ -8,17 +8,21 @@ import { nodeSources } from "../../../../src/manager/dispatcher/vxlan-senders.ts
 import { evaluateTunnelPreflight } from "../../../../src/manager/encryption/tunnel-preflight.ts";
 import { featureNames } from "../../../../src/model/features/features.ts";
 import { describeUnencryptedTraffic } from "../../../../src/model/networks/unencrypted-traffic.ts";
-import { createControl } from "../../../../src/platform/manager/control/all-methods.ts";
-import { pathProblems } from "../../../../src/platform/manager/health/problems/path-problems.ts";
+import { pathProblems } from "../../../../src/platform/problems/manager/detection/path-problems.ts";
 import {
   clearTrafficProblems,
   tunnelProblems,
-} from "../../../../src/platform/manager/health/problems/traffic-problems.ts";
+} from "../../../../src/platform/problems/manager/detection/traffic-problems.ts";
+import { createControl } from "../../../../src/platform/wiring/manager/control/all-methods.ts";
 import type { ClusterApi } from "../../../../src/rest/backend/cluster-api.ts";
 import { aCluster, aNetwork, aNode } from "../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
-import { named, ReleaseCluster, step } from "../../platform/manager/releases/release-cluster.ts";
+import {
+  named,
+  ReleaseCluster,
+  step,
+} from "../../platform/deploys/manager/releases/release-cluster.ts";
 
 const node = (id: string, description: NodeInput["description"] = {}, more: NodeInput = {}) =>
   aNode({

@@ -6,7 +6,7 @@ import {
   renewalMs,
   tunnelKeysReconciler,
 } from "../../../../src/manager/encryption/tunnel-keys.ts";
-import { tunnelProblems } from "../../../../src/platform/manager/health/problems/traffic-problems.ts";
+import { tunnelProblems } from "../../../../src/platform/problems/manager/detection/traffic-problems.ts";
 import { aCluster, aNetwork, aNode } from "../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";

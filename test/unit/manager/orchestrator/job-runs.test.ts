@@ -6,7 +6,7 @@ import { startOrchestration } from "../../../../src/manager/orchestrator/orchest
 import { shouldRun } from "../../../../src/manager/orchestrator/task-queries.ts";
 import { checkJobTimeout } from "../../../../src/model/job-timeout.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
-import { serviceProblems } from "../../../../src/platform/manager/health/problems/service-problems.ts";
+import { serviceProblems } from "../../../../src/platform/problems/manager/detection/service-problems.ts";
 import {
   aCluster,
   aNode,

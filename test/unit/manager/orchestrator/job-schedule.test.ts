@@ -12,7 +12,7 @@ import { serviceReconciler } from "../../../../src/manager/orchestrator/service-
 import { hasEnded, observedState } from "../../../../src/manager/orchestrator/task-queries.ts";
 import { checkSchedule, nextRunMs } from "../../../../src/model/job-schedule.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
-import { createControl } from "../../../../src/platform/manager/control/all-methods.ts";
+import { createControl } from "../../../../src/platform/wiring/manager/control/all-methods.ts";
 import type { Reconciler } from "../../../../src/store/reconcile-loop.ts";
 import {
   aNode,

@@ -3,7 +3,7 @@ import type { ServiceInput } from "../../../../src/gen/skep/Service.ts";
 import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
 import { startPeriodMs } from "../../../../src/manager/orchestrator/start-period.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
-import { evaluateService } from "../../../../src/platform/manager/service-health/evaluate-service.ts";
+import { evaluateService } from "../../../../src/platform/monitoring/manager/service-status/evaluate-service.ts";
 import { aService, aServiceSpec, aTask, aTaskSpec } from "../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 

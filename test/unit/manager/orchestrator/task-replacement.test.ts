@@ -7,7 +7,11 @@ import { stopGracePeriodMs } from "../../../../src/model/defaults.ts";
 import { sameServiceSpec, sameTaskSpec } from "../../../../src/model/specs/same-specs.ts";
 import { withDefaults } from "../../../../src/rest/translate/services/service-defaults.ts";
 import { aServiceSpec, aTaskSpec } from "../../../support/fakes/builders.ts";
-import { named, ReleaseCluster, step } from "../../platform/manager/releases/release-cluster.ts";
+import {
+  named,
+  ReleaseCluster,
+  step,
+} from "../../platform/deploys/manager/releases/release-cluster.ts";
 
 describe("the normal form of specs", () => {
   const of = (container: ContainerSpecInput): TaskSpecInput => ({ container });

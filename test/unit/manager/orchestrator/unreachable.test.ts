@@ -14,7 +14,7 @@ import {
   servesIfReachable,
   taskForClients,
 } from "../../../../src/model/unreachable.ts";
-import { evaluateService } from "../../../../src/platform/manager/service-health/evaluate-service.ts";
+import { evaluateService } from "../../../../src/platform/monitoring/manager/service-status/evaluate-service.ts";
 import {
   aNode,
   aService,

@@ -3,7 +3,7 @@ import { takeOver } from "../../../../src/manager/recovery/take-over.ts";
 import { aCluster, aNode } from "../../../support/fakes/builders.ts";
 import { aVolume, down, type State, stateWith } from "../../../support/fakes/states.ts";
 import { having, table } from "../../../support/tables.ts";
-import { drained } from "../../platform/manager/data/volumes/mounting-services.ts";
+import { drained } from "../../platform/storage/manager/volumes/mounting-services.ts";
 
 table(
   "a restore",

@@ -4,8 +4,8 @@ import type { ReleaseCreatedJson, ReleaseJson } from "../../../../src/api/wire/r
 import type { ServiceJson } from "../../../../src/api/wire/service.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
 import { cloudMetadataLabel } from "../../../../src/model/networks/cloud-metadata.ts";
-import { releaseWrites } from "../../../../src/platform/manager/control/release-writes.ts";
-import { releaseReconciler } from "../../../../src/platform/manager/releases/release-reconciler.ts";
+import { releaseReconciler } from "../../../../src/platform/deploys/manager/releases/release-reconciler.ts";
+import { releaseWrites } from "../../../../src/platform/wiring/manager/control/release-writes.ts";
 import { completeObject } from "../../../../src/store/object-codecs.ts";
 import { ReconcileLoop } from "../../../../src/store/reconcile-loop.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";

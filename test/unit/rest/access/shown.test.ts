@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
-import { repositoryWarnings } from "../../../../src/platform/manager/data/backups/repository-warnings.ts";
+import { repositoryWarnings } from "../../../../src/platform/backups/manager/repository-warnings.ts";
 import { levelOf } from "../../../../src/rest/access/route-levels.ts";
 import { allRoutes } from "../../../../src/rest/routes/all-routes.ts";
 import { completeObject } from "../../../../src/store/object-codecs.ts";

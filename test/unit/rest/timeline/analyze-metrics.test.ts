@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import type { MetricName, SubjectKind } from "../../../../src/api/syntax/metric-definitions.ts";
 import { must } from "../../../../src/base/assert.ts";
 import { timelineText } from "../../../../src/cli/output/timeline.ts";
-import { matchesSeriesQuery } from "../../../../src/platform/manager/monitoring/history/time-series/query-time-series.ts";
-import { planSteps } from "../../../../src/platform/manager/monitoring/history/time-series/tiers.ts";
+import { matchesSeriesQuery } from "../../../../src/platform/monitoring/manager/history/time-series/query-time-series.ts";
+import { planSteps } from "../../../../src/platform/monitoring/manager/history/time-series/tiers.ts";
 import { analyzeMetrics, type ReadPage } from "../../../../src/rest/timeline/analyze-metrics.ts";
 
 const midnight = Date.UTC(2026, 2, 10) / 1_000;

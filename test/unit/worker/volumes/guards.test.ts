@@ -1,10 +1,10 @@
 import { policyLabel } from "../../../../src/api/syntax/volume-labels.ts";
 import type { VolumeCopy } from "../../../../src/gen/skep/VolumeCopy.ts";
-import { limitCopies } from "../../../../src/platform/worker/volumes/commands/inventory.ts";
+import { limitCopies } from "../../../../src/platform/storage/worker/commands/inventory.ts";
 import {
   receiverArguments,
   transportOf,
-} from "../../../../src/platform/worker/volumes/rsync/options.ts";
+} from "../../../../src/platform/storage/worker/rsync/options.ts";
 import {
   checkNewPolicy,
   checkRemoval,

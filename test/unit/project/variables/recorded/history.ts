@@ -3,7 +3,7 @@ import type {
   StackValuesJson,
   ValuesJson,
 } from "../../../../../src/api/wire/variables.ts";
-import { replacedAfter } from "../../../../../src/platform/manager/stacks/variables/replaced-values.ts";
+import { replacedAfter } from "../../../../../src/platform/variables/manager/replaced-values.ts";
 import { isSameCheckout } from "../../../../../src/project/checkout/checkout.ts";
 import {
   finalizeInputs,
