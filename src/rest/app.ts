@@ -27,7 +27,8 @@ import {
 import { type Reply, withWarnings } from "./http/reply.ts";
 import type { RestContext, RestRequest, Route } from "./http/request.ts";
 import { Router } from "./http/router.ts";
-import { checkClientVersion } from "./outdated-clients.ts";
+import { hasIds, nameIds } from "./name-ids.ts";
+import { checkClientVersion, isSkepClient } from "./outdated-clients.ts";
 import { allRoutes } from "./routes/all-routes.ts";
 import { RunRegistry } from "./run-registry.ts";
 import { routeLabelWarnings } from "./translate/fields/admit-labels.ts";
@@ -109,16 +110,36 @@ export class RestApp {
   /** The link status message that tells a remote client this node's role and the current managers. */
   linkStatus(caller: Caller): LinkStatusJson {
     const status = this.#context.backend.node.linkStatus();
+    return this.#readingContext(caller) ? status : { ...status, Managers: [] };
+  }
+
+  /** The context in which the caller lists objects. Undefined for a caller who may not. */
+  #readingContext(caller: Caller): RestContext | undefined {
     const { route } = must(
       this.#router.find("GET", listNodesRequest.path),
       "the route of the nodes",
     );
     try {
-      this.#gate.authorize(this.#gate.resolveUser(caller), route, listNodesRequest, this.#context);
-      return status;
+      return this.#gate.authorize(
+        this.#gate.resolveUser(caller),
+        route,
+        listNodesRequest,
+        this.#context,
+      );
     } catch {
-      return { ...status, Managers: [] };
+      return undefined;
     }
+  }
+
+  // Only Skep's clients get names in a refusal, because Docker's clients expect Docker's texts.
+  async #messageFor(
+    { headers, caller }: AppRequest,
+    { status, message }: HttpError,
+  ): Promise<string> {
+    const isRefusal = [400, 403, 409].includes(status);
+    if (!isRefusal || !isSkepClient(headers) || !hasIds(message)) return message;
+    const backend = this.#readingContext(caller)?.backend;
+    return backend?.node.swarmState().manager ? await nameIds(message, backend.cluster) : message;
   }
 
   async #dispatch(request: AppRequest): Promise<Reply> {
@@ -180,7 +201,7 @@ export class RestApp {
     return await clusterCall(handle());
   }
 
-  #errorReply(request: AppRequest, httpError: HttpError, error: unknown): Reply {
+  async #errorReply(request: AppRequest, httpError: HttpError, error: unknown): Promise<Reply> {
     // Errors of these routes may quote the value of a stack variable that is about to be stored, so they are not
     // logged.
     const mayQuoteSecret =
@@ -197,7 +218,7 @@ export class RestApp {
     else this.#context.log.debug(fields, "request refused");
     const headers = httpError.reason === undefined ? {} : { [reasonHeader]: httpError.reason };
     const body = {
-      message: httpError.message,
+      message: await this.#messageFor(request, httpError),
       ...(httpError instanceof FindingsError && { Findings: httpError.findings }),
     };
     return { kind: "json", status: httpError.status, body, headers };

@@ -8,6 +8,11 @@ type Headers = Readonly<Record<string, string | undefined>>;
 
 const nameLengthMax = 100;
 
+/** Whether the request comes from the CLI or the console. */
+export function isSkepClient(headers: Headers): boolean {
+  return headers["user-agent"]?.startsWith(`${userAgentProduct}/`) === true;
+}
+
 /** Throws if a `skep` client states a version that is older than the previous release. */
 export function checkClientVersion(headers: Headers): void {
   const [product, version = ""] = (headers["user-agent"] ?? "").split("/", 2);

@@ -6,15 +6,27 @@ export function isSettingLabel(key: string): boolean {
   return /^(skep|com\.docker\.stack)\./.test(key);
 }
 
-// Matches a diff line for a free-text field, such as `~ TaskTemplate.ContainerSpec.Env[KEY]: "…"`. Captures the text
-// before the colon, the map's name and the key.
-const freeText =
-  /^( *[-+~] (?:[A-Z].*?\.)??(?:(Env|Labels|Options|DriverOpts)\[(.*?)\]|Args|Command|Test)): ["[]/s;
+// Matches the path of a free-text field. Captures the map's name and the key.
+const freeTextField =
+  /^(?:[A-Z].*?\.)??(?:(Env|Labels|Options|DriverOpts)\[(.*)\]|Args|Command|Test)$/s;
 
-/** Whether `withoutValues` hides the value of this field. */
+// Matches a diff line for the compose key of such a field, as in `~ environment.KEY: "…"`. Captures the text before the
+// colon, and the key of a label.
+const freeTextLine = new RegExp(
+  `^( *[-+~] (?:${[
+    /command|entrypoint|healthcheck\.test|post_start|pre_stop/,
+    /(?:environment|logging\.options)\..*?/,
+    /(?:networks\..*?|volumes\[.*?\]\.volume)\.driver_opts\..*?/,
+    /(?:deploy\.|volumes\[.*?\]\.volume\.)?labels\.(.*?)/,
+  ]
+    .map(({ source }) => source)
+    .join("|")})): ["[]`,
+  "s",
+);
+
+/** Whether the value of the field with this path may be a password. */
 export function mayBePassword(field: string): boolean {
-  const sampleDiffLine = `~ ${field}: "`;
-  const [found, , map, key = ""] = freeText.exec(sampleDiffLine) ?? [];
+  const [found, map, key = ""] = freeTextField.exec(field) ?? [];
   return found !== undefined && !(map === "Labels" && isSettingLabel(key));
 }
 
@@ -24,8 +36,7 @@ export function mayBePassword(field: string): boolean {
  */
 export function withoutValues(diff: string): string {
   return diff.replace(/[^\n]+/g, (line) => {
-    const [, field, map, key = ""] = freeText.exec(line) ?? [];
-    if (field === undefined || (map === "Labels" && isSettingLabel(key))) return line;
-    return `${field}: ${hiddenValue}`;
+    const [, key, label = ""] = freeTextLine.exec(line) ?? [];
+    return key === undefined || isSettingLabel(label) ? line : `${key}: ${hiddenValue}`;
   });
 }

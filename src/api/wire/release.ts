@@ -143,8 +143,10 @@ export interface ManualChangeJson {
   /** "service", "secret" or "config" */
   readonly Kind: string;
   readonly Name: string;
-  /** Field paths as in spec diffs, or "removed", or "content". */
+  /** The paths of fields in the spec, or "removed", or "content". */
   readonly Fields: readonly string[];
+  /** The names of the networks in those paths, by id. */
+  readonly NetworkNames?: Readonly<Record<string, string>>;
   /** The change predates this release, and was carried over because the release left the object untouched. */
   readonly IsCarried: boolean;
 }
@@ -233,6 +235,8 @@ export interface ReleaseJson {
     /** Set if the network existed, and the release turns its encryption on. */
     readonly GetsEncrypted?: boolean;
   }[];
+  /** The names of further networks in the specs, such as those that a service leaves, by id. */
+  readonly NetworkNames?: Readonly<Record<string, string>>;
   readonly Secrets: readonly ReleaseFileJson[];
   readonly Configs: readonly ReleaseFileJson[];
   readonly Failure?: { readonly Message: string; readonly TaskID: string; readonly Log: string };

@@ -1,3 +1,4 @@
+import { summaryKeysOf } from "../specs/compose-key.ts";
 import type { ServiceSpecJson } from "./service.ts";
 
 /** An entry of GET /services/{id}/revisions, which lists the newest first. Not part of Docker's API. */
@@ -27,7 +28,7 @@ export interface RevisionJson {
 
 const changesShownMax = 4;
 
-/** How a revision came about, such as "release 7: Image, Env[MODE]". */
+/** How a revision came about, such as "release 7: image, environment.MODE". */
 export function describeRevision(revision: RevisionJson): string {
   const { Number: number, Release, Cause, Restores, Changes } = revision;
   const target = Restores > 0 ? ` to ${Restores}` : "";
@@ -37,11 +38,7 @@ export function describeRevision(revision: RevisionJson): string {
     "automatic-rollback": `automatic rollback${target}`,
     "abandoned-rollback": `return${target} after a failed rollback`,
   };
-  // A stack deploy repeats the image in a label.
-  const shortNames = Changes.filter((field) => !field.includes("[com.docker.stack.")).map((field) =>
-    field.replace(/^TaskTemplate\.(ContainerSpec\.(?!Labels))?/, "").replace(/\]\..*/, "]"),
-  );
-  const names = [...new Set(shortNames)];
+  const names = summaryKeysOf(Changes);
   const more = names.length - changesShownMax;
   const fields = [...names.slice(0, changesShownMax), ...(more > 0 ? [`${more} more`] : [])];
   const origin = [Release > 0 ? `release ${Release}` : "", causes[Cause]].filter(Boolean);

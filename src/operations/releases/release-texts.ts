@@ -1,9 +1,9 @@
 import { hiddenValue } from "../../api/syntax/diff-values.ts";
 import type { ReleaseJson, ReleaseServiceJson } from "../../api/wire/release.ts";
-import { compareSpecs, type FieldChange } from "../../project/plan/compare-specs.ts";
-import { changesBetween } from "../../project/plan/object-changes.ts";
+import { compareSpecs } from "../../project/plan/compare-specs.ts";
+import { changesBetween, networkNamesOf } from "../../project/plan/object-changes.ts";
 import { databaseLines } from "../../project/plan/planned-database.ts";
-import { changeLine, newServiceLines, noReplacementLine } from "../../project/plan/print-diff.ts";
+import { changeLines, newServiceLines, noReplacementLine } from "../../project/plan/print-diff.ts";
 import { serviceSummary } from "../deploy/first-deploy.ts";
 
 type NetworkNames = ReadonlyMap<string, string>;
@@ -15,7 +15,7 @@ const fileKinds = [
 
 /** Lists what a pending release creates (+), changes (~) and removes (-). `isFull` shows all fields of new services. */
 export function changesText(release: ReleaseJson, isFull: boolean): string {
-  const names = new Map(release.Networks.map(({ ID, Name }) => [ID, Name]));
+  const names = networkNamesOf(release);
   const fileLines = fileKinds.flatMap(([noun, kind]) =>
     release[kind].flatMap(({ Name, Outcome }) => {
       if (Outcome === "unchanged") return [];
@@ -44,7 +44,7 @@ export function releaseDiffText(from: ReleaseJson, to: ReleaseJson): string {
       if (action !== "update") return `${action === "create" ? "+" : "-"} ${kind} ${name}`;
       return [
         `~ ${kind} ${name}`,
-        ...(kind === "service" ? fieldLines(fields) : ["    ~ its content"]),
+        ...(kind === "service" ? changeLines(fields) : ["    ~ its content"]),
       ];
     })
     .join("\n");
@@ -64,7 +64,9 @@ export function uncomparedText(from: ReleaseJson, to: ReleaseJson): string {
 function stepLines(service: ReleaseServiceJson, names: NetworkNames, isFull: boolean): string[] {
   const { Name, Action, Spec, PreviousSpec } = service;
   const fields =
-    Spec && PreviousSpec ? fieldLines(compareSpecs(PreviousSpec, Spec, (id) => names.get(id))) : [];
+    Spec && PreviousSpec
+      ? changeLines(compareSpecs(PreviousSpec, Spec, (id) => names.get(id)))
+      : [];
   if (service.WasStopped && (Action === "retry" || Action === "update"))
     return [`~ service ${Name} is stopped, and starts`, ...fields];
   switch (Action) {
@@ -87,6 +89,7 @@ function stepLines(service: ReleaseServiceJson, names: NetworkNames, isFull: boo
   }
 }
 
+<<<<<<< main
 // Shortens image digests for readability, and hides the random IDs of secret and config versions.
 function fieldLines(changes: readonly FieldChange[]): string[] {
   return changes.map((change) => {
@@ -94,4 +97,21 @@ function fieldLines(changes: readonly FieldChange[]): string[] {
     if (isVersion) return `    ~ ${change.field.replace(/\.\w+$/, "")}: other content`;
     return `    ${changeLine(change).replace(/(@sha256:[0-9a-f]{12})[0-9a-f]{52}/g, "$1…")}`;
   });
+=======
+function descriptionOf({
+  Failure,
+  RollbackTo,
+  ChangedVariables,
+  Services,
+  Stack,
+}: ReleaseJson): string {
+  if (Failure !== undefined) return Failure.Message;
+  if (RollbackTo !== undefined) return `rollback to ${RollbackTo}`;
+  if (ChangedVariables !== undefined) return `variables: ${ChangedVariables.join(", ")}`;
+  const signs = { create: "+", remove: "-", update: "", retry: "", record: "" };
+  const changed = Services.flatMap(({ Name, Action }) =>
+    Action === "keep" ? [] : signs[Action] + Name.replace(`${Stack}_`, ""),
+  );
+  return changed.join(", ") || "no service changed";
+>>>>>>> mine
 }

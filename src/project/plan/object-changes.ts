@@ -30,7 +30,7 @@ export function changesOfPlan(plan: StackPlan, prune: boolean): ObjectChange[] {
       .map(({ name, spec, present, changes, runsAgain }) =>
         present
           ? change("service", name, runsAgain || changes.length === 0 ? "retry" : "update", changes)
-          : change("service", name, "create", fieldChangesOf(undefined, spec, [])),
+          : change("service", name, "create", fieldChangesOf(undefined, spec, new Map())),
       ),
     ...(prune ? plan.orphans : []).map(({ Spec }) => change("service", Spec.Name, "remove")),
   ];
@@ -53,14 +53,19 @@ export function changesOfRelease(release: ReleaseJson): ObjectChange[] {
     ...Services.flatMap(({ Name, Action, PreviousSpec, Spec }) =>
       Action === "keep"
         ? []
-        : change("service", Name, Action, fieldChangesOf(PreviousSpec, Spec, Networks)),
+        : change(
+            "service",
+            Name,
+            Action,
+            fieldChangesOf(PreviousSpec, Spec, networkNamesOf(release)),
+          ),
     ),
   ];
 }
 
 /** The differences between two releases. */
 export function changesBetween(from: ReleaseJson, to: ReleaseJson): ObjectChange[] {
-  const networks = [...from.Networks, ...to.Networks];
+  const networks = new Map([...networkNamesOf(from), ...networkNamesOf(to)]);
   const between = (
     kind: ObjectChange["kind"],
     objectsOf: (release: ReleaseJson) => readonly { Name: string; ID?: string; Spec?: Spec }[],
@@ -88,6 +93,12 @@ export function changesBetween(from: ReleaseJson, to: ReleaseJson): ObjectChange
   ];
 }
 
+/** The names of the networks that a release's specs refer to, by id. */
+export function networkNamesOf({ Networks, NetworkNames = {} }: ReleaseJson): Map<string, string> {
+  const own = Networks.map(({ ID, Name }) => [ID, Name] as const);
+  return new Map([...Object.entries(NetworkNames), ...own]);
+}
+
 function change(
   kind: ObjectChange["kind"],
   name: string,
@@ -97,8 +108,12 @@ function change(
   return { kind, name, action, fields };
 }
 
-function fieldChangesOf(old: Spec, spec: Spec, networks: ReleaseJson["Networks"]): FieldChange[] {
-  const networkNameOf = (id: string) => networks.find(({ ID }) => ID === id)?.Name;
+function fieldChangesOf(
+  old: Spec,
+  spec: Spec,
+  networks: ReadonlyMap<string, string>,
+): FieldChange[] {
+  const networkNameOf = (id: string) => networks.get(id);
   if (spec === undefined) return [];
   if (old !== undefined) return compareSpecs(old, spec, networkNameOf);
   return [...flatFields(spec, networkNameOf)].map(([field, after]) => ({

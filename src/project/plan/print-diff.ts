@@ -1,3 +1,4 @@
+import { composeKeyOf, isRedundant } from "../../api/specs/compose-key.ts";
 import type { DryRunResponseJson, DryRunServiceJson } from "../../api/wire/dry-run.ts";
 import { isUpdatePaused } from "../../api/wire/reasons.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
@@ -55,7 +56,7 @@ function fileLines(noun: "secret" | "config", { request, action }: FileStep): st
     case "create":
       return [`+ ${noun} ${Name}`];
     case "labels":
-      return [`~ ${noun} ${Name}`, "    ~ Labels"];
+      return [`~ ${noun} ${Name}`, "    ~ labels"];
     case "changed":
       return [`~ ${noun} ${Name} gets a new version`];
     case "check":
@@ -69,7 +70,7 @@ function serviceLines({ name, spec, present, changes, runsAgain }: ServiceStep):
   if (runsAgain) return [`~ service ${name} has failed, and runs again`];
   if (changes.length === 0)
     return isUpdatePaused(present) ? [`~ service ${name} has a paused update, which resumes`] : [];
-  return [`~ service ${name}`, ...changes.map((change) => `    ${changeLine(change)}`)];
+  return [`~ service ${name}`, ...changeLines(changes)];
 }
 
 /** The diff lines for a new service, with all of its fields. */
@@ -77,23 +78,30 @@ export function newServiceLines(
   spec: ServiceSpecJson,
   networkName?: (id: string) => string | undefined,
 ): string[] {
-  // Omit the name, which is in the heading, and the labels that every stack deploy adds.
   const fields = [...flatFields(spec, networkName)]
-    .filter(([field]) => field !== "Name" && !field.includes("[com.docker.stack."))
-    .sort(([a], [b]) => byText(a, b));
-  return [
-    `+ service ${spec.Name}`,
-    ...fields.flatMap(([field, value]) =>
-      value === presenceMarker ? [] : [`    + ${field}: ${value}`],
-    ),
-  ];
+    .filter(([field]) => field !== "Name")
+    .map(([field, after]) => ({ field, before: undefined, after }));
+  return [`+ service ${spec.Name}`, ...changeLines(fields)];
 }
 
-/** Describes a field that is added (+), removed (-) or changed (~). */
-export function changeLine({ field, before, after }: FieldChange): string {
-  if (before === undefined) return `+ ${field}${valueText(after)}`;
-  if (after === undefined) return `- ${field}${valueText(before)}`;
-  return `~ ${field}: ${before} -> ${after}`;
+/** Lists the settings that are added (+), removed (-) or changed (~), by their compose keys. */
+export function changeLines(changes: readonly FieldChange[], indent = "    "): string[] {
+  const fields = new Set(changes.map(({ field }) => field));
+  const isFileId = (field: string) => /\]\.(Secret|Config)ID$/.test(field);
+  // The id of a secret or config matters only if it changes while the name stays.
+  const telling = changes.filter(({ field }) =>
+    isFileId(field) ? !fields.has(field.replace(/ID$/, "Name")) : !isRedundant(field),
+  );
+  return (telling.length > 0 ? telling : changes)
+    .map((change) => ({ ...change, key: composeKeyOf(change.field) }))
+    .sort((a, b) => byText(a.key, b.key))
+    .map(({ field, key, before, after }) => {
+      if (isFileId(field)) return `~ ${key.replace(/\.content$/, "")}: other content`;
+      if (before === undefined) return `+ ${key}${valueText(after)}`;
+      if (after === undefined) return `- ${key}${valueText(before)}`;
+      return `~ ${key}: ${before} -> ${after}`;
+    })
+    .map((line) => indent + line.replace(/(@sha256:[0-9a-f]{12})[0-9a-f]{52}/g, "$1…"));
 }
 
 function valueText(value: string | undefined): string {

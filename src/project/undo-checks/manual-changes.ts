@@ -1,3 +1,4 @@
+import { summaryKeysOf, withNetworkName } from "../../api/specs/compose-key.ts";
 import type { ManualChangeJson, ReleaseJson } from "../../api/wire/release.ts";
 import { compareSpecs } from "../plan/compare-specs.ts";
 import { abbreviateNames, type Finding } from "./finding.ts";
@@ -50,12 +51,10 @@ export function undoneText(change: ManualChangeJson): string {
   return `undoes what ${change.User} changed by hand on ${when}: ${manualChangeText(change)}`;
 }
 
-/** Describes a manual change, such as "service shop_web: Env[SIGNUPS]". */
-export function manualChangeText({ Kind, Name, Fields }: ManualChangeJson): string {
-  const hasListedParent = (field: string) => Fields.some((other) => field.startsWith(`${other}.`));
-  const shorten = (field: string) =>
-    field.replace(/^(TaskTemplate\.(ContainerSpec\.)?|Mode\.\w+\.)/, "");
-  const names = Fields.filter((field) => !hasListedParent(field)).map(shorten);
+/** Describes a manual change, such as "service shop_web: environment.SIGNUPS". */
+export function manualChangeText(change: ManualChangeJson): string {
+  const { Kind, Name, Fields, NetworkNames = {} } = change;
+  const names = summaryKeysOf(Fields.map((field) => withNetworkName(field, NetworkNames)));
   return `${Kind} ${Name}: ${abbreviateNames(names, 20)}`;
 }
 

@@ -4,6 +4,7 @@ import { badRequest } from "../http/http-error.ts";
 import { queryInteger, queryTimeMs } from "../http/query.ts";
 import { ok } from "../http/reply.ts";
 import type { RestContext, Route } from "../http/request.ts";
+import { NetworkNames } from "../network-names.ts";
 
 const limitDefault = 500;
 const limitMax = 5_000;
@@ -58,5 +59,13 @@ export async function readJournal(
     listsRuns: query.kind === "job",
     limit,
   });
-  return { Entries: result?.found.map(entryJson) ?? [], HasEarlier: result?.hasEarlier ?? false };
+  // Stored entries may refer to a network by its id.
+  const networkNames = new NetworkNames(backend.cluster);
+  const entries = (result?.found ?? []).map(async (series) => {
+    const { fact } = series.first;
+    if (fact.type !== "request" || !fact.changes) return entryJson(series);
+    const changes = await networkNames.inChanges(fact.changes);
+    return entryJson({ ...series, first: { ...series.first, fact: { ...fact, changes } } });
+  });
+  return { Entries: await Promise.all(entries), HasEarlier: result?.hasEarlier ?? false };
 }

@@ -1,5 +1,5 @@
 import { must } from "../../base/assert.ts";
-import { objectChanges } from "../history/journal/field-changes.ts";
+import { nodeChanges } from "../history/journal/field-changes.ts";
 import { readJson } from "../http/body.ts";
 import { parseFilters } from "../http/filters.ts";
 import { clusterGet } from "../http/http-error.ts";
@@ -39,7 +39,7 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
   const spec = readNodeSpec(await readJson(request));
   const node = await getNode(context, param(request, "id"));
   await context.backend.cluster.updateNode({ nodeId: node.id, version, spec });
-  request.onEffect?.({ changes: objectChanges(nodeSpecJson(node.spec), nodeSpecJson(spec)) });
+  request.onEffect?.({ changes: nodeChanges(nodeSpecJson(node.spec), nodeSpecJson(spec)) });
   return empty(200);
 }
 

@@ -17,6 +17,7 @@ import {
   type RestRequest,
   type Route,
 } from "../http/request.ts";
+import { NetworkNames } from "../network-names.ts";
 import { checkReleaseClient } from "../outdated-clients.ts";
 import { readConfigSpec } from "../translate/cluster/config.ts";
 import { expiryJson, readLifetime } from "../translate/cluster/expiry.ts";
@@ -72,7 +73,8 @@ export const releaseRoutes: readonly Route[] = handlers.map(([method, pattern, h
 async function list(request: RestRequest, { backend }: RestContext): Promise<Reply> {
   const stack = request.path === "/releases" ? "" : stackOf(request);
   const { releases } = await backend.cluster.listReleases({ stack, isBrief: true });
-  return ok(releases.map(releaseJson));
+  const names = new NetworkNames(backend.cluster);
+  return ok(await Promise.all(releases.map((release) => names.inRelease(releaseJson(release)))));
 }
 
 async function inspect(request: RestRequest, { backend }: RestContext): Promise<Reply> {
@@ -83,8 +85,9 @@ async function inspect(request: RestRequest, { backend }: RestContext): Promise<
     number: Number(text),
     isBrief: queryFlag(request.query, "brief"),
   });
+  const release = releaseJson(must(releases[0], "the release"));
   return ok({
-    ...releaseJson(must(releases[0], "the release")),
+    ...(await new NetworkNames(backend.cluster).inRelease(release)),
     Progress: progress.map(progressJson),
     ...(hasLentLogins && { HasLentLogins: true }),
   });
@@ -189,7 +192,7 @@ async function create(
   const portWarnings = (await backend.node.portWarnings?.(addedPorts)) ?? [];
   const rollbackInputs = isDryRun && releaseRequest.isRollback && release.origin?.inputs;
   const json: ReleaseCreatedJson = {
-    Release: releaseJson(release),
+    Release: await new NetworkNames(backend.cluster).inRelease(releaseJson(release)),
     Unchanged: response.isUnchanged,
     Warnings: [
       ...new Set([

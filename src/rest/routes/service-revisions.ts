@@ -11,6 +11,7 @@ import { badRequest, clusterGet } from "../http/http-error.ts";
 import { queryFlag } from "../http/query.ts";
 import { ok, type Reply } from "../http/reply.ts";
 import { param, type RestContext, type RestRequest } from "../http/request.ts";
+import { NetworkNames } from "../network-names.ts";
 import { swapFormOf } from "../translate/fields/swap.ts";
 import { timestampJson } from "../translate/fields/time.ts";
 import { serviceSpecJson } from "../translate/services/service-spec.ts";
@@ -33,6 +34,7 @@ const causeNames = {
 export async function listRevisions(request: RestRequest, context: RestContext): Promise<Reply> {
   const service = await getWithRevisions(context, param(request, "id"));
   const { revisions, target } = must(service.revisionHistory, "the revisions");
+  const networkNames = new NetworkNames(context.backend.cluster);
   const list: RevisionJson[] = [];
   for (const [index, revision] of revisions.entries()) {
     const spec = must(revision.spec, "the revision's spec");
@@ -53,7 +55,7 @@ export async function listRevisions(request: RestRequest, context: RestContext):
       LeftFailing: revision.leftFailing,
       IsCurrent: index === revisions.length - 1,
       IsTarget: revision.number === target,
-      Changes: changes.map(([field]) => field),
+      Changes: (await networkNames.inChanges(changes)).map(([field]) => field),
       Image: shownImageOf(spec.task?.container),
       Spec: serviceSpecJson(spec, swapFormOf(request)),
     });

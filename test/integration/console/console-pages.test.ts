@@ -190,9 +190,9 @@ describe("the console's service page, terminal and stack editor", function () {
     await button("Resume").click();
     await see("update in progress");
     await button("Roll back").click();
-    await see("- TaskTemplate.ContainerSpec.Env[VERSION]: (hidden)");
+    await see("- environment.VERSION: (hidden)");
     await page.getByRole("dialog").getByRole("button", { name: "Show values" }).click();
-    await see('- TaskTemplate.ContainerSpec.Env[VERSION]: "2"');
+    await see('- environment.VERSION: "2"');
     await submit();
     await closed();
     assert.equal(
@@ -209,7 +209,7 @@ describe("the console's service page, terminal and stack editor", function () {
       [1, "-"],
     ]) {
       await button(`Restore ${number}`).click();
-      await see(`${line} TaskTemplate.ContainerSpec.Env[VERSION]`);
+      await see(`${line} environment.VERSION`);
       await submit();
       await closed();
       await see(`rollback to ${number}`);
@@ -291,7 +291,7 @@ describe("the console's service page, terminal and stack editor", function () {
     const editor = page.getByLabel("YAML");
     await editor.fill((await editor.inputValue()).replace("replicas: 1", "replicas: 2"));
     await button("Preview").click();
-    await see("~ Mode.Replicated.Replicas: 1 -> 2");
+    await see("~ deploy.replicas: 1 -> 2");
     await setVersion(cluster.first, "shop_api", "2");
     await button("Deploy").click();
     await see("The cluster has changed since the preview");

@@ -262,7 +262,11 @@ describe(`standalone containers on overlay networks, by the docker CLI${dockerNo
 
   it("does not remove a network with a container on it", async () => {
     await run(manager, "service rm web");
-    await refused(manager, "network rm net", /network \w+ is in use by task \w+/);
+    await refused(
+      manager,
+      "network rm net",
+      /network net is in use by task \w+ \(a standalone container on node \S+\)/,
+    );
     await run(manager, "rm -f mbox");
     await until("the network is not in use", 5_000, async () => {
       return (await manager.docker("network", "rm", "net")).exitCode === 0;

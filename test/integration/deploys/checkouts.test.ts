@@ -135,7 +135,7 @@ describe("deploys from several checkouts", function () {
     });
     const output = await ci.skep("deploy", 1);
     assert.match(output, /undoes the newer commit \w{8}, which root@.* release 2/);
-    assert.match(output, /root@.* changed by hand .*shop_app: Env\[SIGNUPS\]$/m);
+    assert.match(output, /root@.* changed by hand .*shop_app: environment\.SIGNUPS$/m);
     assert.equal(output.match(/replaces the private .*\/ann;/g)?.length, 4, output);
   });
 
@@ -148,7 +148,7 @@ describe("deploys from several checkouts", function () {
     );
     assert.match(
       await bob.skep("stack history"),
-      /^RELEASE.*\n +by hand .*root@.*Env\[SIGNUPS\]\n2 /,
+      /^RELEASE.*\n +by hand .*root@.*environment\.SIGNUPS\n2 /,
     );
   });
 

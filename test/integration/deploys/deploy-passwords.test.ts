@@ -63,7 +63,7 @@ describe("the passwords of a project", function () {
     site.write({ ".env": "PASSWORD=hunter2" });
     await withoutPasswords("stack deploy --build --dry-run -c compose.yaml site", 2);
     const output = await withoutPasswords("deploy");
-    assert.match(output, /~ \S+Env\[PASSWORD\]: \(hidden\)/);
+    assert.match(output, /~ environment\.PASSWORD: \(hidden\)/);
     assert.doesNotMatch(output, /Step|Image/);
     const exitCodes = {
       "stack diff site 1 2": 2,
@@ -78,7 +78,7 @@ describe("the passwords of a project", function () {
 
   it("come from the named env file, which may name another stack", async () => {
     const output = await site.skep("deploy --env-file .env.staging --dry-run --show-values", 2);
-    assert.match(output, /\+ service staging_web.*Env\[PASSWORD\]: "\(hidden\)"/s);
+    assert.match(output, /\+ service staging_web.*environment\.PASSWORD: "\(hidden\)"/s);
     assert.match(await site.skep("stack config --env-file .env.staging"), /PASSWORD: hunter3/);
   });
 

@@ -162,7 +162,7 @@ services:
 
   it("rolls out a changed line and a changed secret", async () => {
     const output = await site.skep("deploy");
-    assert.match(output, /~ TaskTemplate.ContainerSpec.Image: "site-web@sha256:\w{12}…" -> /);
+    assert.match(output, /~ image: "site-web@sha256:\w{12}…" -> /);
     assert.deepEqual(await served(), ["two", "second-key"]);
     assert.match(
       await site.skep("stack diff site 1 2", 2),

@@ -156,8 +156,8 @@ describe("skep stack on a real cluster", function () {
     const [exitCode, text] = await diff("second.yml", "--prune", "--show-values");
     assert.equal(exitCode, 2, text);
     assert.match(text, /~ service shop_web\n/);
-    assert.match(text, /ContainerSpec\.Env\[COLOUR\]: "red" -> "blue"/);
-    assert.match(text, /ContainerSpec\.Image: "skep-web:1" -> "skep-web:2"/);
+    assert.match(text, /~ environment\.COLOUR: "red" -> "blue"/);
+    assert.match(text, /~ image: "skep-web:1" -> "skep-web:2"/);
     assert.match(text, /- service shop_old/);
     assert.doesNotMatch(text, /service shop_setup/);
     await stack("deploy", "--detach=false", "--prune", ...files("second.yml"), "shop");

@@ -61,7 +61,7 @@ describe("the journal of three managers", function () {
       /^: Task bad\.0 failed on /,
       /^: A problem began: .*\bbad\b/,
       /^uid=0 on \S+: A command was run in task web\.\S+: program echo$/,
-      /^uid=0 on \S+: Service web was changed by hand: Labels\[team\]$/,
+      /^uid=0 on \S+: Service web was changed by hand: deploy\.labels\.team$/,
     ];
     await untilOnce(follower, wanted);
     await skep(leader, "service", "rm", "bad");

@@ -222,7 +222,7 @@ describe("the revisions of a service, with Skep's and Docker's CLI", function ()
       await user.run("update -q --force NAME");
       const output = await user.run("rollback -q NAME");
       if (user.client === "skep")
-        assert.match(output, /to revision 1 \(completed\):\n.*Env\[VERSION\]/);
+        assert.match(output, /to revision 1 \(completed\):\n.*environment\.VERSION/);
       await user.serves("1", 2);
       await user.run("scale -d NAME=3");
       await user.command("service rollback -q --to 2 NAME", [0], "skep");

@@ -79,7 +79,16 @@ export async function readPast(manager: TestDaemon): Promise<Past> {
 }
 
 export async function checkPast(manager: TestDaemon, past: Past): Promise<void> {
-  for (const [path, answer] of Object.entries(past))
+  // The stored entries have the paths of fields, which are worded when they are read.
+  const reworded = JSON.stringify(past)
+    .replaceAll("Env[VERSION]; Args", "Env[VERSION]; command")
+    .replaceAll("Env[VERSION]", "environment.VERSION")
+    .replaceAll(/Labels\[([\w.-]+)\] set to \\"(\w+)\\"/g, "label $1 set to $2")
+    .replaceAll(/(?<=[:;] )(Image|Availability|Role)(?= (set|from))/g, (name) => name.toLowerCase())
+    .replaceAll(/(?<=[:;] )Replicas(?= from)/g, "deploy.replicas")
+    .replaceAll("Raft.SnapshotInterval from", "--snapshot-interval from")
+    .replaceAll(/task [0-9a-z]{25}(: task(?=:))?/g, "a task");
+  for (const [path, answer] of Object.entries(JSON.parse(reworded)))
     assert.deepEqual(await getJson(manager, path), answer);
 }
 

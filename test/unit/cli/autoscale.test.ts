@@ -43,7 +43,7 @@ describe("commands for autoscaled services", () => {
       client: new ApiClient(daemon.address),
       body: { id: "b" },
     });
-    assert.equal(preview.trim(), '- TaskTemplate.ContainerSpec.Env[A]: "1"');
+    assert.equal(preview.trim(), '- environment.A: "1"');
     await skep("service rollback -d b");
     assert.deepEqual([env(), replicas("b")], [[], 7]);
     await autoscale("b", 9);

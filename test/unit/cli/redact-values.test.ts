@@ -3,7 +3,7 @@ import { must } from "../../../src/base/assert.ts";
 import { redactCompose, redactDiff } from "../../../src/cli/output/redact-values.ts";
 import { configText } from "../../../src/project/export/print-config.ts";
 import { compareSpecs } from "../../../src/project/plan/compare-specs.ts";
-import { changeLine, newServiceLines } from "../../../src/project/plan/print-diff.ts";
+import { changeLines, newServiceLines } from "../../../src/project/plan/print-diff.ts";
 import { serviceSpecOf } from "../../../src/project/specs/stack-service.ts";
 import { read } from "../project/helpers.ts";
 
@@ -38,19 +38,20 @@ describe("passwords", () => {
     "hunter2",
     'hunter2.Args: "x',
     "hunter2.Env[a]: [",
+    "hunter2].volume.labels.skep.a: [",
     "a\nhunter2\u2028hunter2",
   ]) {
     it(`such as ${JSON.stringify(password)} are shown only on request`, () => {
       const { model, spec } = deployed(password);
       const changes = compareSpecs(deployed("hunter1").spec, spec, () => undefined);
-      const diff = [...newServiceLines(spec), ...changes.map(changeLine)].join("\n");
-      assert.match(redactDiff(diff, {}), /^~ TaskTemplate.ContainerSpec.Env\[A\]: \(hidden\)$/m);
+      const diff = [...newServiceLines(spec), ...changeLines(changes, "")].join("\n");
+      assert.match(redactDiff(diff, {}), /^~ environment\.A: \(hidden\)$/m);
       for (const [show, text] of [
         [redactDiff, diff],
         [redactCompose, configText(model)],
       ] as const) {
         assert.doesNotMatch(show(text, {}), /hunter/);
-        assert.match(show(text, {}), /a\.example\.com:80.*shown/s);
+        assert.match(show(text, {}), /^(?=.*a\.example\.com:80)(?=.*shown)/s);
         assert.match(show(text, { showValues: true }), /hunter2/);
       }
     });

@@ -161,7 +161,7 @@ describe("the commands of skep stack", () => {
     },
     {
       line: "stack diff -c @a.yml -c @b.yml shop",
-      want: /^~ service shop_web\n {4}\+ TaskTemplate\.ContainerSpec\.Hostname: "h"$/,
+      want: /^~ service shop_web\n {4}\+ hostname: "h"$/,
       exitCode: 2,
     },
     {

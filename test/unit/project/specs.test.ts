@@ -609,7 +609,7 @@ describe("the plan of a stack", () => {
     assert.match(diffText(plan, false), /~ config st_c gets a new version/);
     assert.match(
       diffText(plan, false),
-      /~ service st_b\n[\s\S]*Image: "x" -> "y"\n[\s\S]* {4}- TaskTemplate\.ContainerSpec\.TTY: true/,
+      /~ service st_b\n[\s\S]*image: "x" -> "y"\n[\s\S]* {4}- tty: true/,
     );
     assert.deepEqual(
       plan.warnings.map((line) => /\(different: (.*?)\)/.exec(line)?.[1]),

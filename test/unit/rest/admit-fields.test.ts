@@ -96,8 +96,8 @@ describe("the fields of a request", () => {
       [...rightsForFields(fields, json)].map(({ action }) => action);
     assert.deepEqual(actions({ Open: 1, New: false }), []);
     assert.deepEqual(actions({ New: { "/dev/sda": "" }, Unlisted: 0 }), [
-      "set the field New",
-      "set the field Unlisted",
+      "set new",
+      "set unlisted",
     ]);
   });
 });

@@ -1,6 +1,7 @@
 import type { Table } from "../../../api/fields/field.ts";
 import { serviceFields } from "../../../api/fields/service-fields.ts";
 import { setFields } from "../../../api/fields/set-fields.ts";
+import { composeKeyOf } from "../../../api/specs/compose-key.ts";
 import { autoscaleIn, autoscaleLabel } from "../../../api/syntax/autoscale/policy.ts";
 import { privilegeLabels } from "../../../api/syntax/privileges/privilege-labels.ts";
 import { stackLabel } from "../../../api/syntax/stack-label.ts";
@@ -48,7 +49,7 @@ export function* rightsForService(spec: ServiceSpec, names: StackNames): Iterabl
 export function* rightsForFields(table: Table, json: unknown): Iterable<RequiredRight> {
   for (const { path, value, row } of setFields(table, json)) {
     if (row?.deployers === undefined && value !== false && value !== "")
-      yield requiresAdmin(`set the field ${path}`);
+      yield requiresAdmin(`set ${composeKeyOf(path)}`);
   }
 }
 
@@ -151,7 +152,11 @@ function* rightsForLabels(
 ): Iterable<RequiredRight> {
   // Nodes recognize their own objects by such labels.
   const internal = Object.keys(labels).find((key) => key.startsWith("io.skep."));
-  if (internal !== undefined) yield requiresAdmin(`set the label ${internal}`);
+  if (internal !== undefined) {
+    const key = composeKeyOf(`TaskTemplate.ContainerSpec.Labels[${internal}]`);
+    const isOption = objects === "containers" && !key.startsWith("labels.");
+    yield requiresAdmin(isOption ? `set ${key}` : `set the label ${internal}`);
+  }
   const stack = labels[stackLabel];
   if (stack !== undefined)
     yield { right: `deploy=${stack}`, action: `give ${objects} the label of that stack` };

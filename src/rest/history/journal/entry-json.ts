@@ -1,10 +1,10 @@
-import { fieldText } from "../../../api/specs/field-text.ts";
 import type { JournalEntryJson, JournalKind } from "../../../api/wire/history.ts";
 import { formatDuration } from "../../../base/duration.ts";
 import { clausesOf } from "../../../base/message-layout.ts";
 import { utcTimeText } from "../../../base/utc-time.ts";
-import type { Entry, FieldChange, JournalEvent } from "../../../platform/problems/model/entry.ts";
+import type { Entry, JournalEvent } from "../../../platform/problems/model/entry.ts";
 import type { Series } from "../../../platform/problems/model/journal-api.ts";
+import { objectChangeTexts, serviceChangeTexts, shortDigests } from "./change-text.ts";
 import { journalActions } from "./journal-actions.ts";
 
 /** Longer lists are cut off with "and N more". */
@@ -45,7 +45,7 @@ export function entryJson({ first, count, lastMs }: Series): JournalEntryJson {
   return {
     Time: atMs / 1000,
     Kind: journalKindOf(fact) ?? "change",
-    Text: textOf(first) + (count > 1 ? ` (${count} times${span})` : ""),
+    Text: withoutTaskIds(textOf(first)) + (count > 1 ? ` (${count} times${span})` : ""),
     User: user,
     Stack: stack,
     Services: services,
@@ -77,12 +77,13 @@ function textOf({ fact, stack, services: [service] = [], node, volume }: Entry):
           ? `rolled back${Number(value) > 0 ? ` to revision ${value}` : ""}`
           : `${key} ${value}`,
       );
-      const template = journalActions[fact.route]?.text ?? `${fact.route} %`;
+      const { text: template = `${fact.route} %`, target } = journalActions[fact.route] ?? {};
+      const changeTexts = target === "service" ? serviceChangeTexts : objectChangeTexts;
       const text = template.replace("%", () => fact.name);
-      return text + listText([...details, ...(fact.changes ?? []).map(changeText)]);
+      return text + listText([...details, ...changeTexts(fact.changes ?? [])]);
     }
     case "spec":
-      return `Service ${service} was ${fact.action}${listText(fact.changes.map(changeText))}`;
+      return `Service ${service} was ${fact.action}${listText(serviceChangeTexts(fact.changes))}`;
     case "update-failed":
       return `The update of service ${service} failed: ${fact.message}`;
     case "autoscale":
@@ -167,28 +168,16 @@ function nodeText({ change, detail }: Extract<JournalEvent, { type: "node" }>): 
   }[change];
 }
 
-function changeText([field, from, to]: FieldChange): string {
-  const name = field.replace(/^(TaskTemplate\.(ContainerSpec\.)?|Mode\.Replicated\.)/, "");
-  if (name === "ForceUpdate") return "a forced update";
-  // The values of fields that may be secret are not recorded.
-  if (from === undefined || to === undefined) return name;
-  // The last key of the path decides how a number is shown, such as a duration or a size.
-  const lastKey = field.replace(/.*\./, "");
-  const formatValue = (value: string) =>
-    /^\d{1,16}$/.test(value) ? fieldText(lastKey, Number(value)) : shortDigests(value);
-  if (to === "") return `${name} removed`;
-  if (from === "")
-    return to === "(present)" ? `${name} added` : `${name} set to ${formatValue(to)}`;
-  return `${name} from ${formatValue(from)} to ${formatValue(to)}`;
-}
-
 function listText(items: readonly string[]): string {
   const more = items.length > listedMax ? `; and ${items.length - listedMax} more` : "";
   return items.length === 0 ? "" : `: ${items.slice(0, listedMax).join("; ")}${more}`;
 }
 
-function shortDigests(text: string): string {
-  return text.replace(/sha256:([\da-f]{12})[\da-f]+/g, "$1");
+// The entry of the task's failure has its name.
+function withoutTaskIds(text: string): string {
+  return text
+    .replace(/: task [0-9a-z]{25}:/g, ":")
+    .replace(/\btask [0-9a-z]{25}\b(: task(?=:))?/g, "a task");
 }
 
 function durationText(ms: number): string {

@@ -8,6 +8,7 @@ import { findContainer } from "../../find-container.ts";
 import { queryFlag } from "../../http/query.ts";
 import type { Reply } from "../../http/reply.ts";
 import type { Effect, RestContext, RestRequest, Route } from "../../http/request.ts";
+import { NetworkNames } from "../../network-names.ts";
 import { userOf } from "../../translate/cluster/release.ts";
 import { peek } from "../../translate/fields/json-object.ts";
 import { type JournalAction, journalActions } from "./journal-actions.ts";
@@ -70,6 +71,7 @@ export async function serveWithJournal(
   if (target === undefined || removedLocalVolume) return reply;
   const parameters = action.parameters?.map((key) => [key, params[key] ?? query.get(key)]) ?? [];
   const details = [...parameters, ...Object.entries(peek(captured.body, action.details) ?? {})];
+  const changes = captured.effect?.changes;
   const fact: RequestEvent = {
     type: "request",
     route,
@@ -80,6 +82,8 @@ export async function serveWithJournal(
     // This entry names the user, so it supersedes the removal entry that is derived from the store.
     ...(request.method === "DELETE" && target.id && { replaces: removalId(target.id) }),
     ...captured.effect,
+    // An entry outlives the networks that it mentions.
+    ...(changes && { changes: await new NetworkNames(context.backend.cluster).inChanges(changes) }),
   };
   const stamp = { id: newId(context.random), atMs: startedMs ?? journal.now() };
   journal.record({ ...target.about, ...stamp, user: authorOf(call), fact });

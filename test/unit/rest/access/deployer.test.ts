@@ -229,7 +229,12 @@ describe("the deployer of a stack", () => {
     );
     assert.deepEqual(
       revisions.map((revision) => `${revision.Author}: ${describeRevision(revision)}`),
-      ["ci: rollback to 2: Env[A]", "ci: Env[A]", "root: Mounts[/d], Env[A]", "root: created"],
+      [
+        "ci: rollback to 2: environment.A",
+        "ci: environment.A",
+        "root: volumes[/d], environment.A",
+        "root: created",
+      ],
     );
     for (const [user, Env] of Object.entries({ root: "A=1", ci: "A=1", viewer: "A=(hidden)" })) {
       const listed = await api.allowed<RevisionJson[]>(user, "GET /services/shop_chosen/revisions");

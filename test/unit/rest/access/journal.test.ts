@@ -66,17 +66,32 @@ describe("the journal of requests", () => {
     await daemon.skep("service", "scale", "-d", "web=3");
     await act("root", "DELETE /services/web");
     assert.deepEqual(await read("bob"), [
-      "root: Service web was created: Image set to web:1",
-      "root: Service web was changed by hand: Image from web:1 to web:2; Env[KEY]; Resources.Limits.MemoryBytes set to 64MiB",
-      "root: Node host1 was changed: Availability from active to drain",
-      "root: The swarm's settings were changed: Orchestration.TaskHistoryRetentionLimit from 5 to 2",
+      "root: Service web was created: image set to web:1",
+      "root: Service web was changed by hand: image from web:1 to web:2; environment.KEY; deploy.resources.limits.memory set to 64MiB",
+      "root: Node host1 was changed: availability from active to drain",
+      "root: The swarm's settings were changed: --task-history-limit from 5 to 2",
       "root: Secret key was created",
       "root: Secret key was changed: content",
-      ": Service web was updated: Replicas from 1 to 3",
+      ": Service web was updated: deploy.replicas from 1 to 3",
       "root: Service web was removed",
     ]);
     assert.equal((await read("bob", "kind=node,job&node=host1")).length, 1);
     assert.deepEqual(await read("bob", "service=web&limit=1"), ["root: Service web was removed"]);
+  });
+
+  it("says what a node's label was set to, but not a service's, which may be a password", async () => {
+    await update("/nodes/host1", { Labels: { zone: "north" } });
+    await update("/nodes/host1", { Labels: { zone: "south" } });
+    await update("/nodes/host1", { Labels: {} });
+    await act("root", "POST /services/create", spec("web"));
+    await update("/services/web", { Labels: { auth: "hunter2" } });
+    assert.deepEqual(await read("bob"), [
+      "root: Node host1 was changed: label zone set to north",
+      "root: Node host1 was changed: label zone from north to south",
+      "root: Node host1 was changed: label zone removed",
+      "root: Service web was created: image set to web:1",
+      "root: Service web was changed by hand: deploy.labels.auth",
+    ]);
   });
 
   it("words a forced update and a rollback", async () => {
@@ -86,7 +101,7 @@ describe("the journal of requests", () => {
     await update("/services/web", {}, "&rollback=previous");
     assert.match(
       (await read("bob")).join("\n"),
-      /hand: a forced update\n.*\n.*hand: rolled back; Image from web:2 to web:1$/,
+      /hand: a forced update\n.*\n.*hand: rolled back; image from web:2 to web:1$/,
     );
   });
 
@@ -100,8 +115,8 @@ describe("the journal of requests", () => {
     await act("root", "POST /swarm/users/eve/create", { Rights: ["read"] });
     assert.deepEqual(await read("ci"), [
       "ci: Variables of stack shop were changed: set TAG",
-      "ci: Service shop_web was created: Image set to web:1",
-      "root: Service shop_web was changed by hand: Image from web:1 to web:(hidden)",
+      "ci: Service shop_web was created: image set to web:1",
+      "root: Service shop_web was changed by hand: image from web:1 to web:(hidden)",
       "ci: Service shop_web was removed",
     ]);
     assert.deepEqual(await read("ci", "service=bank_web"), []);

@@ -63,7 +63,7 @@ describe("secrets and configs that change under their name", () => {
     write("page", "second");
     const diff = await stack("diff s");
     assert.match(diff, /~ secret s_pw gets a new version\n~ config s_page gets a new version/);
-    assert.match(diff, /Secrets\[env:PW\]\.SecretID: "\w+" -> \(new version\)/);
+    assert.match(diff, /~ secrets\[env:PW\]: other content/);
     assert.doesNotMatch(diff, /s_other/);
     assert.match(await stack("deploy -d s"), /Service s_other is up to date/);
     assert.deepEqual([contents("s_web"), contents("outside")], ["two two second", "two"]);
