@@ -1,5 +1,5 @@
 import type { ServiceSpecJson } from "../api/wire/service.ts";
-import { failedPrecondition } from "../base/errors.ts";
+import { ClusterError } from "../base/errors.ts";
 
 /** A position in a compose file. Lines and columns start at 1. */
 export interface SourceLocation {
@@ -119,8 +119,18 @@ export class Problems {
    * compose file is not a usage error.
    */
   check(): void {
-    const lines = this.errors.map(problemLine);
-    if (lines.length > 0) throw failedPrecondition(lines.join("\n"));
+    const { errors } = this;
+    if (errors.length > 0) throw new ProblemsError(errors);
+  }
+}
+
+/** The errors of compose files, which an editor can show at their lines. */
+export class ProblemsError extends ClusterError {
+  readonly problems: readonly Problem[];
+
+  constructor(problems: readonly Problem[]) {
+    super("FAILED_PRECONDITION", problems.map(problemLine).join("\n"));
+    this.problems = problems;
   }
 }
 

@@ -7,7 +7,7 @@ import { findDockerfile } from "../../operations/build/context-files.ts";
 import { sendBuild } from "../../operations/build/send-build.ts";
 import { invalid } from "../../project/values/values.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
-import { type BuildOptions, buildHeaders, buildQuery, namedContexts } from "./build-flags.ts";
+import { type BuildFlags, buildHeaders, buildQuery, namedContexts } from "./build-flags.ts";
 
 /** Adds `skep build` and `skep builder prune`. */
 export function addBuildCommands(program: Command, open: OpenSession): void {
@@ -39,7 +39,7 @@ export function addBuildCommands(program: Command, open: OpenSession): void {
     .option("--pull", "pull base images even if this node has them")
     .option("--local", "build on this node, even if others have the label skep.builder")
     .option("-q, --quiet", "print only the ID of the image")
-    .action((directory: string, options: BuildOptions) => build(open(), directory, options));
+    .action((directory: string, options: BuildFlags) => build(open(), directory, options));
   program
     .command("builder")
     .description("Manage the build cache of this node")
@@ -52,7 +52,7 @@ export function addBuildCommands(program: Command, open: OpenSession): void {
     });
 }
 
-async function build(session: Session, directory: string, options: BuildOptions): Promise<void> {
+async function build(session: Session, directory: string, options: BuildFlags): Promise<void> {
   const query = buildQuery(options);
   const contexts = namedContexts(options);
   const headers = await buildHeaders(options);

@@ -1,10 +1,10 @@
-import { buildSecretsHeader, secretIdPattern, sentDockerfile } from "../../api/wire/build.ts";
-import { checkFileSize, readFlagBytes } from "../../base/flag-file.ts";
-import { allCredentialsHeaders } from "../../client/connection/registry-auth.ts";
+import { secretIdPattern, sentDockerfile } from "../../api/wire/build.ts";
+import { readFlagBytes } from "../../base/flag-file.ts";
+import { secretBytesMax, secretsHeaders } from "../../operations/build/build-headers.ts";
 import { invalid, parseBytes, parseEntries, parseLabels } from "../../project/values/values.ts";
 
 /** The flags of `skep build`. */
-export interface BuildOptions {
+export interface BuildFlags {
   tag?: string[];
   file?: string;
   buildArg?: string[];
@@ -23,11 +23,8 @@ export interface BuildOptions {
   quiet?: boolean;
 }
 
-/** Limit on the total size of all secrets, which are sent in a request header. */
-const secretBytesMax = 500 * 1024;
-
 /** The query of POST /build. Throws INVALID_ARGUMENT. */
-export function buildQuery(options: BuildOptions): URLSearchParams {
+export function buildQuery(options: BuildFlags): URLSearchParams {
   const { tag = [], buildArg = [], label = [], addHost = [], memory = "0" } = options;
   const query = new URLSearchParams({
     dockerfile: sentDockerfile,
@@ -46,27 +43,13 @@ export function buildQuery(options: BuildOptions): URLSearchParams {
   return query;
 }
 
-/** The headers of POST /build, with the secrets and the stored credentials. Throws INVALID_ARGUMENT. */
-export async function buildHeaders({ secret = [] }: BuildOptions): Promise<Record<string, string>> {
+/** The headers of POST /build, with the secrets of `--secret`. Throws INVALID_ARGUMENT. */
+export async function buildHeaders({ secret = [] }: BuildFlags): Promise<Record<string, string>> {
   return await secretsHeaders(await Promise.all(secret.map(readSecret)));
 }
 
-/** Like `buildHeaders`, for secrets that have been read. */
-export async function secretsHeaders(
-  secrets: readonly (readonly [id: string, content: Buffer])[],
-): Promise<Record<string, string>> {
-  const bytes = secrets.reduce((sum, [, content]) => sum + content.length, 0);
-  checkFileSize(bytes, "the content of all secrets", secretBytesMax);
-  const encoded = secrets.map(([id, content]) => [id, content.toString("base64")]);
-  return {
-    "Content-Type": "application/x-tar",
-    [buildSecretsHeader]: JSON.stringify(Object.fromEntries(encoded)),
-    ...(await allCredentialsHeaders()),
-  };
-}
-
 /** The values of --build-context, by name. Throws INVALID_ARGUMENT. */
-export function namedContexts({ buildContext = [] }: BuildOptions): Map<string, string> {
+export function namedContexts({ buildContext = [] }: BuildFlags): Map<string, string> {
   const entries = buildContext.map((text) => {
     const [, name, value] = /^([^=]+)=(.+)$/s.exec(text) ?? [];
     if (name !== undefined && value !== undefined) return [name, value] as const;

@@ -1,12 +1,10 @@
 import type { Command } from "commander";
-import { withDropFlag } from "../../operations/checkout/undo-guard.ts";
-import { type DeployFlags, deploy } from "../../operations/deploy/pipeline.ts";
-import { withUpFlags } from "../../operations/project/load-project.ts";
 import { withDowngradeFlag } from "../input/guard-flags.ts";
 import { withProjectFlags } from "../project/open-project.ts";
 import { collect, type OpenSession } from "../session.ts";
 import { diffSession } from "./diff-json.ts";
 import { withPruneFlag, withReleaseFlags } from "./release-flags.ts";
+import { type DeployFlags, runDeploy } from "./run-deploy.ts";
 
 /** Adds `skep deploy`. */
 export function addDeployCommand(program: Command, open: OpenSession): void {
@@ -34,7 +32,7 @@ export function addDeployCommand(program: Command, open: OpenSession): void {
     )
     .option("-c, --compose-file <file>", "the same as --file", collect);
   withDowngradeFlag(withReleaseFlags(command)).action((services: string[], flags: DeployFlags) =>
-    deploy(diffSession(open(), flags), flags, services),
+    runDeploy(diffSession(open(), flags), flags, services),
   );
 }
 
@@ -66,4 +64,30 @@ export function withImageFlags(command: Command): Command {
       "--with-registry-auth",
       "store your registry logins in the swarm, for pulls after the deploy",
     );
+}
+
+/** Adds `--profile`, `--no-deps` and `--as-compose`. */
+export function withUpFlags(command: Command): Command {
+  return command
+    .option(
+      "--profile <name>",
+      "include the services of this profile, or * for all profiles (default: COMPOSE_PROFILES)",
+      collect,
+    )
+    .option(
+      "--no-deps",
+      "leave out the services that the named ones depend on, and do not wait for them",
+    )
+    .option(
+      "--as-compose",
+      "also apply Compose semantics to services that have those of `stack deploy`, which restarts them",
+    );
+}
+
+export function withDropFlag(command: Command): Command {
+  return command.option(
+    "--drop-file <path>",
+    "remove an ignored file or folder that the cluster stores and this checkout lacks",
+    collect,
+  );
 }

@@ -4,8 +4,9 @@ import { hasReason } from "../../client/routes/api-error.ts";
 import {
   loadProject,
   loadProjectOffline,
-  type UpFlags,
+  type UpOptions,
 } from "../../operations/project/load-project.ts";
+import type { Project } from "../../operations/project/project.ts";
 import { checkoutOf } from "../../operations/project/read-variables.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
@@ -13,7 +14,6 @@ import { noContext } from "../../project/semantics/draft.ts";
 import { readInputs } from "../../project/variables/read-inputs.ts";
 import { storedNames } from "../../project/variables/stored-files.ts";
 import type { OpenSession } from "../session.ts";
-import type { Project } from "./open-project.ts";
 
 /** If the cluster does not respond in time, only the local files are used. */
 const requestTimeoutMs = 10_000;
@@ -29,7 +29,7 @@ export interface DisplayConfig {
 export async function loadDisplayConfig(
   open: OpenSession,
   project: Project,
-  flags: UpFlags,
+  flags: UpOptions,
   named: readonly string[],
 ): Promise<DisplayConfig> {
   const { stack } = project;

@@ -1,15 +1,12 @@
 import { closeSync, existsSync, openSync, readSync } from "node:fs";
-import { basename } from "node:path";
+import { basename, dirname, resolve } from "node:path";
 import type { Command } from "commander";
-import type { Variables } from "../../api/syntax/variables/substitute.ts";
 import { decodeText } from "../../base/decode-text.ts";
 import { invalidArgument } from "../../base/errors.ts";
-import { checkFileSize, textBytesMax } from "../../base/flag-file.ts";
-import {
-  type ComposeFiles,
-  parseFiles,
-  readComposeFiles,
-} from "../../operations/project/read-files.ts";
+import { checkFileSize, readBounded, readFlagFile, textBytesMax } from "../../base/flag-file.ts";
+import type { Project } from "../../operations/project/project.ts";
+import { type ComposeFiles, parseFiles } from "../../operations/project/read-files.ts";
+import type { ComposeSource } from "../../project/load/load.ts";
 import {
   locateProject,
   type ProjectFlags,
@@ -21,15 +18,6 @@ import { collect } from "../session.ts";
 export type { ProjectFlags };
 
 const nameVariable = "COMPOSE_PROJECT_NAME";
-
-/** The compose files to deploy, and the name of their stack. */
-export interface Project extends ComposeFiles, Pick<ProjectLocation, "unreadOverride"> {
-  readonly stack: string;
-  /** Whether the stack name merely defaults to the folder name. */
-  readonly isNamedByFolder: boolean;
-  /** Looks up a variable such as COMPOSE_PROFILES in the environment and the env files. */
-  readonly setting: Variables;
-}
 
 /** Adds the `ProjectFlags`, skipping long or short flags that the command already defines. */
 export function withProjectFlags(
@@ -67,7 +55,7 @@ export function withProjectFlags(
 export async function openProject(flags: ProjectFlags = {}): Promise<Project> {
   if (flags.projectName !== undefined) checkStackName(flags.projectName);
   const location = locate(flags);
-  if (location.paths.length > 0) return await readProject(location, flags.projectName);
+  if (location.paths.length > 0) return await readProject(location, flags);
   const message = `${location.folder} has no compose.yaml; change to the project's folder, or name a file with -f`;
   throw invalidArgument(message);
 }
@@ -80,7 +68,7 @@ export async function projectStack(flags: ProjectFlags = {}): Promise<string | u
   const location = locate(flags);
   const name = location.variables(nameVariable);
   if (name) return checkStackName(name);
-  return location.paths.length > 0 ? (await readProject(location)).stack : undefined;
+  return location.paths.length > 0 ? (await readProject(location, flags)).stack : undefined;
 }
 
 /** The named stack, or else that of the project. Throws INVALID_ARGUMENT. */
@@ -117,10 +105,30 @@ export function stackNameOf(from: {
   throw invalidArgument(message);
 }
 
-async function readProject(location: ProjectLocation, name?: string): Promise<Project> {
+/** Reads the values of `--compose-file`. Throws INVALID_ARGUMENT. */
+export async function readComposeFiles(values: readonly string[] = []): Promise<ComposeFiles> {
+  const paths = values.flatMap((path) => path.split(","));
+  const first = paths[0];
+  if (first === undefined) {
+    throw invalidArgument(
+      "no compose file is given: name one with -c, or use -c - for standard input",
+    );
+  }
+  const sources: ComposeSource[] = [];
+  for (const file of paths) {
+    const text =
+      file === "-"
+        ? decodeText(await readBounded(process.stdin, "standard input"), "standard input")
+        : await readFlagFile("--compose-file", file);
+    sources.push({ file, text });
+  }
+  return { sources, folder: first === "-" ? process.cwd() : dirname(resolve(first)) };
+}
+
+async function readProject(location: ProjectLocation, chosenBy: ProjectFlags): Promise<Project> {
   const { paths, folder, envFiles, unreadOverride, variables: setting } = location;
   const files = { ...(await readComposeFiles(paths)), folder, envFiles };
-  const explicit = name ?? setting(nameVariable);
+  const explicit = chosenBy.projectName ?? setting(nameVariable);
   const fromFile = parseFiles(files, "print").model.name;
   const stack = stackNameOf({ explicit, fromFile, folder });
   const isNamedByFolder = !explicit && fromFile === undefined;
@@ -129,6 +137,7 @@ async function readProject(location: ProjectLocation, name?: string): Promise<Pr
     stack,
     isNamedByFolder,
     setting,
+    chosenBy,
     unreadOverride,
     variables: { [nameVariable]: stack },
   };

@@ -3,17 +3,20 @@ import { detachAdvice } from "../../api/syntax/detach-advice.ts";
 import { must } from "../../base/assert.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import { escapeControlInLines } from "../../client/text/escape-control.ts";
-import { deploy } from "../../operations/deploy/pipeline.ts";
-import { withToolService } from "../../operations/deploy/run-tool.ts";
+import type { DeployOptions } from "../../operations/deploy/context.ts";
+import { unusedEnvFile, withToolService } from "../../operations/deploy/run-tool.ts";
+import type { Project } from "../../operations/project/project.ts";
 import { defaultTimeout } from "../../operations/releases/submit.ts";
 import { resolveChoices } from "../../project/plan/resolve-images.ts";
 import { shellWords } from "../../project/values/shell-words.ts";
 import { invalid, parseChoice } from "../../project/values/values.ts";
+import { showingBuilds } from "../build/build-output.ts";
 import { withImageFlags } from "../deploy/deploy-command.ts";
+import { deployAndPrint } from "../deploy/run-deploy.ts";
 import { withChangeGuardFlags } from "../input/guard-flags.ts";
 import { hasUnreadInput } from "../input/unread-input.ts";
 import { awaitStart } from "../job/follow-run.ts";
-import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
+import { openProject, type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { attachToRun, processRequestFields, throwNotStarted } from "../relay/attach-run.ts";
 import { checkExecOptions, type ExecOptions } from "../relay/exec.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
@@ -53,7 +56,7 @@ export function addServiceRun(service: Command, open: OpenSession): void {
     .passThroughOptions()
     .action(async (name: string, words: string[], options: RunOptions) => {
       checkExecOptions(options);
-      parseChoice("--resolve-image", options.resolveImage, resolveChoices);
+      const resolveImage = parseChoice("--resolve-image", options.resolveImage, resolveChoices);
       if (options.detach && options.interactive)
         throw invalidArgument("a detached command gets no input; leave out --interactive");
       const command = words[0] === "--" ? words.slice(1) : words;
@@ -70,26 +73,57 @@ export function addServiceRun(service: Command, open: OpenSession): void {
       const [entrypoint, args] =
         options.entrypoint === "" ? [command, []] : [entrypointWords, command];
       const session = open();
-      process.exitCode = await withToolService(
-        session,
-        name,
-        options,
-        (service) => run(session, service, entrypoint, args, options),
-        options.deps ? (missing) => deployDependencies(session, missing, options) : undefined,
+      process.exitCode = await withService(session, name, { ...options, resolveImage }, (service) =>
+        run(session, service, entrypoint, args, options),
       ).catch(throwNotStarted);
     });
+}
+
+async function withService(
+  session: Session,
+  name: string,
+  options: RunOptions & DeployOptions,
+  runIn: (service: string) => Promise<number>,
+): Promise<number> {
+  // Outside a project, let the daemon report an unknown service.
+  const project = await (options.build
+    ? openProject(options)
+    : openProject(options).catch(() => undefined));
+  if (project === undefined) {
+    if (options.envFile) throw unusedEnvFile(name);
+    return await runIn(name);
+  }
+  // Stdout is reserved for the command's output.
+  const silent = showingBuilds({ ...session, print() {} });
+  const deployFirst = (missing: readonly string[]) =>
+    deployDependencies(session, project, missing, options);
+  return await withToolService(
+    silent,
+    project,
+    name,
+    options,
+    runIn,
+    options.deps ? deployFirst : undefined,
+  );
 }
 
 // Prints progress to stderr, because stdout is reserved for the command's output.
 async function deployDependencies(
   session: Session,
+  project: Project,
   services: readonly string[],
-  options: RunOptions,
+  options: DeployOptions,
 ) {
   const print = (text: string) => void process.stderr.write(`${escapeControlInLines(text)}\n`);
   print(`Deploying its dependencies first: ${services.join(", ")}`);
-  const flags = { ...options, deps: false, detach: false, waitTimeout: defaultTimeout };
-  await deploy({ ...session, print, terminal: false }, flags, services);
+  const deployOptions = {
+    ...options,
+    services,
+    deps: false,
+    detach: false,
+    waitTimeout: defaultTimeout,
+  };
+  await deployAndPrint({ ...session, print, terminal: false }, project, deployOptions);
 }
 
 /** Resolves with the command's exit code, or with 0 once a detached command has started. */

@@ -7,6 +7,7 @@ import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import type { RequestExtras } from "../../client/routes/caller.ts";
 import { afterReview } from "../../operations/guard/guarded-writes.ts";
+import { keptFileLines } from "../../operations/plan/kept-files.ts";
 import {
   requirePortAddresses,
   withExplicitHostIps,
@@ -25,7 +26,6 @@ import {
   type StackPlan,
   specToSend,
 } from "../../project/plan/plan-stack.ts";
-import { keptFileLines } from "../output/kept-files.ts";
 import { formatUserError, type Session } from "../session.ts";
 
 export interface DeployOptions {

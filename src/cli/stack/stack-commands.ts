@@ -4,20 +4,15 @@ import { maskJson } from "../../api/syntax/variables/mask.ts";
 import type { DryRunServiceJson } from "../../api/wire/dry-run.ts";
 import { failedPrecondition, invalidArgument } from "../../base/errors.ts";
 import { escapeControlInLines } from "../../client/text/escape-control.ts";
-import { withDropFlag } from "../../operations/checkout/undo-guard.ts";
 import { buildImages } from "../../operations/deploy/build-images.ts";
-import { deploy as deployProject } from "../../operations/deploy/pipeline.ts";
 import { guardStackDeploy } from "../../operations/guard/guard-stack-deploy.ts";
 import { findingMessage } from "../../operations/guard/review-findings.ts";
 import { dryRun, tryDryRun } from "../../operations/plan/dry-run.ts";
+import { keptFileLines } from "../../operations/plan/kept-files.ts";
 import { makePlan } from "../../operations/plan/make-plan.ts";
 import { reportUncheckedImages } from "../../operations/plan/unchecked-images.ts";
-import { type UpFlags, withUpFlags } from "../../operations/project/load-project.ts";
-import {
-  type ComposeFiles,
-  readComposeFiles,
-  readModel,
-} from "../../operations/project/read-files.ts";
+import type { UpOptions } from "../../operations/project/load-project.ts";
+import { type ComposeFiles, readModel } from "../../operations/project/read-files.ts";
 import { defaultTimeout } from "../../operations/releases/submit.ts";
 import { addStopAndStart } from "../../operations/services/stop-and-start.ts";
 import { listReleases, throwIfReleaseInProgress } from "../../operations/stacks/release-calls.ts";
@@ -34,19 +29,26 @@ import { resolveChoices } from "../../project/plan/resolve-images.ts";
 import type { OnUndo } from "../../project/schema/decode-objects.ts";
 import { parseChoice, parseDuration } from "../../project/values/values.ts";
 import { checkNothingHidden } from "../../project/variables/hidden-texts.ts";
-import { withBuildFlags, withImageFlags } from "../deploy/deploy-command.ts";
+import { showingBuilds } from "../build/build-output.ts";
+import {
+  withBuildFlags,
+  withDropFlag,
+  withImageFlags,
+  withUpFlags,
+} from "../deploy/deploy-command.ts";
 import { type DiffSession, diffSession } from "../deploy/diff-json.ts";
 import type { ReleaseFlags } from "../deploy/release-flags.ts";
+import { runDeploy } from "../deploy/run-deploy.ts";
 import { changesExitCode } from "../exit-code.ts";
 import { withChangeGuardFlags, withDowngradeFlag } from "../input/guard-flags.ts";
 import { addStackLogs } from "../logs/stack-logs.ts";
 import { jsonOption } from "../output/json-option.ts";
-import { keptFileLines } from "../output/kept-files.ts";
 import { redactDiff, type ValueFlags, withValueFlag } from "../output/redact-values.ts";
 import { type DisplayConfig, loadDisplayConfig } from "../project/display-config.ts";
 import {
   openProject,
   type ProjectFlags,
+  readComposeFiles,
   resolveStackName,
   withProjectFlags,
 } from "../project/open-project.ts";
@@ -59,7 +61,7 @@ import { addStackLists } from "./stack-lists.ts";
 import { addStackReleases, diffReleases } from "./stack-releases.ts";
 import { addStackRemoval } from "./stack-removal.ts";
 
-interface FileOptions extends ProjectFlags, UpFlags {
+interface FileOptions extends ProjectFlags, UpOptions {
   readonly composeFile?: readonly string[];
 }
 
@@ -175,7 +177,7 @@ async function runDiffCommand(
   command: Command,
 ): Promise<void> {
   const dryDeploy = (projectFlags: ProjectFlags) =>
-    deployProject(session, { ...options, ...projectFlags, dryRun: true }, options.service);
+    runDeploy(session, { ...options, ...projectFlags, dryRun: true }, options.service);
   const [firstArg, secondArg] = args;
   if (firstArg === undefined) return await dryDeploy({});
   if (options.composeFile && secondArg === undefined) {
@@ -341,7 +343,9 @@ async function buildStackPlan(
     );
   const { onUndo } = model;
   if (options.build && !options.dryRun) await checkNoReleaseInProgress(session, name);
-  const built = options.build ? await buildImages(session, name, model, options) : undefined;
+  const built = options.build
+    ? await buildImages(showingBuilds(session), name, model, options)
+    : undefined;
   const plan = await makePlan(session, name, built?.model ?? model, resolveMode, built?.images);
   for (const line of heldImageLines(name, {}, plan.heldImages ?? [])) session.warn(line);
   return {

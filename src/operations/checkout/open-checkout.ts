@@ -1,13 +1,13 @@
 import { statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import type { ProjectPlaceJson, ReleaseJson } from "../../api/wire/release.ts";
-import type { Project } from "../../cli/project/open-project.ts";
 import { checkoutName } from "../../client/connection/client-name.ts";
 import { type Checkout, isCiCheckout } from "../../project/checkout/checkout.ts";
 import { gitWouldIgnore, loadGitIgnored } from "../../project/checkout/git-ignored.ts";
 import { isWithin } from "../../project/schema/project-paths.ts";
 import type { Finding } from "../../project/undo-checks/finding.ts";
 import type { Preview } from "../project/preview.ts";
+import type { Project } from "../project/project.ts";
 import { SentFiles } from "./sent-files.ts";
 
 /**

@@ -4,11 +4,11 @@ import type {
   PrivateContentJson,
   ProjectPlaceJson,
 } from "../../api/wire/release.ts";
-import type { Project } from "../../cli/project/open-project.ts";
 import { senderOfVersion } from "../../project/checkout/checkout.ts";
 import { type RunningStack, secondStackFindings } from "../../project/plan/check-project.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import { lineageOf } from "../project/git-commit.ts";
+import type { Project } from "../project/project.ts";
 import { type OperationSession, warning } from "../session.ts";
 import { listExpiries } from "../stacks/expiries.ts";
 import type { CheckoutDeploy } from "./open-checkout.ts";
@@ -51,12 +51,11 @@ export async function recordCheckout(
  */
 export async function checkDuplicateStack(
   session: OperationSession,
-  { isNamedByFolder }: Project,
+  { isNamedByFolder, chosenBy }: Project,
   { stack, services, model }: RunningStack & { readonly model: StackModel },
   { checkout, releases, place, isPreview, findings }: CheckoutDeploy,
-  { projectName }: { readonly projectName?: string | undefined },
 ): Promise<void> {
-  if (releases.length + services.length > 0 || projectName) return;
+  if (releases.length + services.length > 0 || chosenBy.projectName) return;
   const all = await session.client.releases.listAll();
   if (!isNamedByFolder) {
     const other = all.find(({ Place }) => Place?.Folder === place.Folder)?.Stack;

@@ -2,7 +2,6 @@ import { existsSync } from "node:fs";
 import { relative, resolve } from "node:path";
 import { findingName } from "../../api/syntax/findings.ts";
 import { movedPath } from "../../api/syntax/moved-path.ts";
-import type { Project } from "../../cli/project/open-project.ts";
 import { isOwnSource, isSoleCheckout, senderOfRelease } from "../../project/checkout/checkout.ts";
 import type { Finding } from "../../project/undo-checks/finding.ts";
 import { dotenvsOf } from "../../project/variables/env-texts.ts";
@@ -10,6 +9,7 @@ import type { Redeploy } from "../../project/variables/recorded/build-records.ts
 import { composeFileHasEffect } from "../../project/variables/recorded/changed-sources.ts";
 import { changedVariables } from "../../project/variables/recorded/changed-variables.ts";
 import { gitOwner } from "../../project/variables/sources.ts";
+import type { Project } from "../project/project.ts";
 import type { CheckoutDeploy } from "./open-checkout.ts";
 
 /** A compose file or `--env-file` of an earlier deploy that this one does not read. */

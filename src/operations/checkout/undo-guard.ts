@@ -1,7 +1,5 @@
-import type { Command } from "commander";
 import type { ReleaseCreatedJson, ReleaseJson } from "../../api/wire/release.ts";
 import { lastOfEach } from "../../base/lists.ts";
-import { collect } from "../../cli/session.ts";
 import type { OnUndo } from "../../project/schema/decode-objects.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import type { Finding } from "../../project/undo-checks/finding.ts";
@@ -9,22 +7,8 @@ import {
   manualChangeFindings,
   manualChangesSinceDeploy,
 } from "../../project/undo-checks/manual-changes.ts";
-import type { ChangeGuardFlags } from "../guard/choose-action.ts";
-import type { CheckoutDeploy } from "./open-checkout.ts";
 
-export interface GuardFlags extends ChangeGuardFlags {
-  readonly dropFile?: readonly string[];
-}
-
-export function withDropFlag(command: Command): Command {
-  return command.option(
-    "--drop-file <path>",
-    "remove an ignored file or folder that the cluster stores and this checkout lacks",
-    collect,
-  );
-}
-
-/** Detects which changes by other people a deploy from a checkout would undo. */
+/** Detects which changes by other people a deploy would undo. */
 export interface UndoGuard {
   /** The `x-skep-on-undo` of the compose files. */
   readonly setting: OnUndo | undefined;
@@ -35,7 +19,11 @@ export interface UndoGuard {
   undoneBy(planned: ReleaseCreatedJson): Finding[];
 }
 
-export function undoGuard({ releases, findings }: CheckoutDeploy, model: StackModel): UndoGuard {
+export function undoGuard(
+  releases: readonly ReleaseJson[],
+  findings: readonly Finding[],
+  model: StackModel,
+): UndoGuard {
   const changes = manualChangesSinceDeploy(releases);
   return {
     setting: model.onUndo,

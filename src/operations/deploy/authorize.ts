@@ -2,8 +2,6 @@ import { imageLabel } from "../../api/syntax/stack-label.ts";
 import { covers } from "../../api/syntax/users/rights.ts";
 import { deployerKeyMark } from "../../api/wire/build.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
-import type { Project } from "../../cli/project/open-project.ts";
-import type { Session } from "../../cli/session.ts";
 import { hasStatus, ignoring } from "../../client/routes/api-error.ts";
 import type { RunningStack } from "../../project/plan/check-project.ts";
 import { type PlannedBuild, planBuilds, withImageNames } from "../../project/plan/plan-builds.ts";
@@ -14,22 +12,17 @@ import type { StackModel } from "../../project/schema/stack-model.ts";
 import { fileRequests, networkRequests } from "../../project/specs/stack-objects.ts";
 import { makePlan } from "../plan/make-plan.ts";
 import { withholdPrivileges } from "../plan/withhold.ts";
-import { loadProjectOffline, type UpFlags } from "../project/load-project.ts";
+import { loadProjectOffline } from "../project/load-project.ts";
 import { withRetry } from "../retry-request.ts";
-import { type BuildFlags, type BuildOptions, buildImages, buildQueryOf } from "./build-images.ts";
-
-/** The inputs for checking whether the user may run a deploy. */
-export interface DeployAuthContext {
-  readonly session: Session;
-  readonly flags: BuildFlags & UpFlags;
-  readonly rights: Promise<readonly string[]>;
-}
+import type { OperationSession } from "../session.ts";
+import { type BuildInputs, buildImages, buildQueryOf } from "./build-images.ts";
+import type { DeployContext } from "./context.ts";
 
 /**
  * Fetches the user's rights. Errors are ignored, because the deploy's concurrent first requests report connection
  * problems.
  */
-export async function readRights({ client }: Session): Promise<readonly string[]> {
+export async function readRights({ client }: OperationSession): Promise<readonly string[]> {
   // Access to the daemon's local socket implies full rights.
   if (client.host.startsWith("unix://")) return ["admin"];
   return await client.system.whoAmI().then(
@@ -38,7 +31,7 @@ export async function readRights({ client }: Session): Promise<readonly string[]
   );
 }
 
-export async function mayDeploy(session: Session, stack: string): Promise<boolean> {
+export async function mayDeploy(session: OperationSession, stack: string): Promise<boolean> {
   const rights = await readRights(session);
   return rights.includes("admin") || covers(rights, `deploy=${stack}`);
 }
@@ -49,13 +42,13 @@ export async function mayDeploy(session: Session, stack: string): Promise<boolea
  * if nothing needs building.
  */
 export async function authorizeDeploy(
-  context: DeployAuthContext,
+  context: DeployContext,
   { stack, services, releases }: RunningStack,
   model: StackModel,
-  options: BuildOptions,
+  inputs: BuildInputs,
 ): Promise<BuiltStack["images"]> {
-  const { session, flags } = context;
-  const builds = planBuilds(stack, model, options.whole);
+  const { session, options } = context;
+  const builds = planBuilds(stack, model, inputs.whole);
   const isAdmin = (await context.rights).includes("admin");
   const released = releases.find(({ State }) => State === "deployed")?.Services ?? [];
   // The running images that were built by deployers (non-admin users).
@@ -63,14 +56,14 @@ export async function authorizeDeploy(
     IsDeployersBuild ? Image : [],
   );
   if (builds.length === 0 || (isAdmin && deployerBuilt.length === 0)) return new Map();
-  const silent = { ...session, print() {}, warn() {} };
+  const silent = { ...session, emit() {} };
   // Ignore errors here. The rights check below or the real builds will report them.
   const dryBuilt = await buildImages(
     silent,
     stack,
     model,
-    { ...flags, dryRun: true, includeDeployerBuilds: isAdmin },
-    options,
+    { ...options, dryRun: true, includeDeployerBuilds: isAdmin },
+    inputs,
   ).catch(() => undefined);
   if (!isAdmin && dryBuilt !== undefined && areAllImagesRunning(services, dryBuilt))
     return dryBuilt.images;
@@ -95,35 +88,26 @@ export async function authorizeDeploy(
  * A deploy without access to its stack or variables fails with 403 on its first request. Rethrows with a full list of
  * the rights that the compose files need.
  */
-export async function explainRefusal(
-  context: DeployAuthContext,
-  project: Project,
-  serviceNames: readonly string[],
-  error: unknown,
-): Promise<never> {
-  if (!hasStatus(error, 403)) throw error;
+export async function explainRefusal(context: DeployContext, error: unknown): Promise<never> {
+  const { project } = context;
+  if (!hasStatus(error, 403) || project.draft) throw error;
   const rights = await context.rights;
-  const { envFrom = project.stack } = context.flags;
+  const { envFrom = project.stack } = context.options;
   const has = (right: string) => covers(rights, right);
   const mayReadStack =
     has(`deploy=${project.stack}`) && (has(`deploy=${envFrom}`) || has(`env=${envFrom}`));
   if (has("admin") || mayReadStack) throw error;
-  const detailedError = await checkRightsFromLocalFiles(context, project, serviceNames).catch(
-    () => undefined,
-  );
+  const detailedError = await checkRightsFromLocalFiles(context).catch(() => undefined);
   throw detailedError ?? error;
 }
 
-async function checkRightsFromLocalFiles(
-  context: DeployAuthContext,
-  project: Project,
-  serviceNames: readonly string[],
-): Promise<unknown> {
+async function checkRightsFromLocalFiles(context: DeployContext): Promise<unknown> {
+  const { project, options } = context;
   const { stack } = project;
   const { client } = context.session;
   const model = withImageNames(
     stack,
-    withoutProjectPaths(loadProjectOffline(project, context.flags, serviceNames).model),
+    withoutProjectPaths(loadProjectOffline(project, options, options.services ?? []).model),
   );
   const [secrets, configs] = await Promise.all([client.secrets.list(), client.configs.list()]);
   const specs = serviceSpecs(stack, model, { services: [], networks: [], secrets, configs });
@@ -137,7 +121,7 @@ async function checkRightsFromLocalFiles(
 
 // Resolves with the daemon's 403 error if rights are missing.
 async function checkRights(
-  { session, flags }: DeployAuthContext,
+  { session, options }: DeployContext,
   stack: string,
   model: StackModel,
   {
@@ -148,7 +132,7 @@ async function checkRights(
   const intent = {
     ...specs,
     Builds: builds.map((planned) => String(buildQueryOf(stack, planned, {}))),
-    EnvFrom: flags.envFrom ?? "",
+    EnvFrom: options.envFrom ?? "",
     Networks: networkRequests(stack, model),
     Secrets: fileRequests(stack, model.secrets).map(({ Name }) => Name),
     Configs: fileRequests(stack, model.configs).map(({ Name }) => Name),

@@ -5,7 +5,6 @@ import { imageContextPrefix } from "../../api/wire/build-session.ts";
 import { forEachLimited } from "../../base/async/for-each-limited.ts";
 import { errorMessage, invalidArgument } from "../../base/errors.ts";
 import { readFlagBytes } from "../../base/flag-file.ts";
-import { secretsHeaders } from "../../cli/build/build-flags.ts";
 import { baseNames, buildsImage, inRounds } from "../../project/plan/build-order.ts";
 import {
   baseServiceOf,
@@ -15,6 +14,7 @@ import {
 } from "../../project/plan/plan-builds.ts";
 import type { BuiltImage, BuiltStack } from "../../project/plan/resolve-images.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
+import { secretsHeaders } from "../build/build-headers.ts";
 import { findDockerfile } from "../build/context-files.ts";
 import { type BuildCall, sendBuild } from "../build/send-build.ts";
 import { buildAsClone } from "../checkout/build-as-clone.ts";
@@ -22,31 +22,39 @@ import type { BuildFiles } from "../checkout/build-files.ts";
 import { notice, type OperationSession } from "../session.ts";
 import { OutputLines } from "./output-lines.ts";
 
-export interface BuildFlags {
+/** A line of a build's output, with stored values masked. */
+export interface BuildOutput {
+  readonly kind: "build-output";
+  readonly images: readonly string[];
+  readonly line: string;
+}
+
+export interface BuildOptions {
+  /** Emits no output. The error of a failed build then ends with its last lines. */
   readonly quiet?: boolean;
   readonly dryRun?: boolean;
   /** Lets a dry run also match running images that were built by deployers (non-admin users). */
   readonly includeDeployerBuilds?: boolean;
 }
 
-export interface BuildOptions {
+export interface BuildInputs {
   /** The maximum number of concurrent builds. 0 means no limit. */
   readonly parallelMax?: number;
   /** The full project, when only some of its services are deployed. */
   readonly whole?: StackModel;
   /** The git-ignored files that builds read, such as .env. The cluster stores them for checkouts that lack them. */
-  readonly files?: BuildFiles;
+  readonly files?: BuildFiles | undefined;
   /** Running images, built by deployers, that an administrator's deploy may reuse without a build. */
   readonly reusable?: BuiltStack["images"];
 }
 
 /** Builds a stack's images on the daemon, base images first. If one build fails, the others are cancelled. */
 export async function buildImages(
-  session: OperationSession,
+  session: OperationSession<BuildOutput>,
   stack: string,
   sourceModel: StackModel,
-  flags: BuildFlags,
-  { parallelMax = 0, whole = sourceModel, files, reusable }: BuildOptions = {},
+  options: BuildOptions,
+  { parallelMax = 0, whole = sourceModel, files, reusable }: BuildInputs = {},
 ): Promise<BuiltStack> {
   const baseImages = await readBaseImages(whole);
   const builds = planBuilds(stack, sourceModel, whole, baseImages);
@@ -74,7 +82,7 @@ export async function buildImages(
         stack,
         { ...planned, contexts, files, isBase },
         whole,
-        flags,
+        options,
       );
     } catch (cause) {
       const why = session.interrupted.aborted ? "it was interrupted" : errorMessage(cause);
@@ -163,12 +171,12 @@ export async function readDockerfile({
 }
 
 async function buildOne(
-  session: OperationSession,
+  session: OperationSession<BuildOutput>,
   stack: string,
   planned: PlannedBuild &
     Pick<BuildCall, "contexts"> & { files: BuildFiles | undefined; isBase: boolean },
   { secrets }: StackModel,
-  flags: BuildFlags,
+  options: BuildOptions,
 ): Promise<BuiltImage> {
   const { context = ".", dockerfile = "Dockerfile", dockerfile_inline: inline } = planned.settings;
   if ((await stat(context).catch(() => undefined))?.isDirectory() !== true) {
@@ -179,7 +187,7 @@ async function buildOne(
       [target, secrets[source]?.data ?? Buffer.alloc(0)] as const,
   );
   const call = {
-    query: buildQueryOf(stack, planned, flags),
+    query: buildQueryOf(stack, planned, options),
     headers: await secretsHeaders(secretContents),
     directory: context,
     dockerfilePath: inline ? undefined : findDockerfile(resolve(context, dockerfile)),
@@ -189,13 +197,12 @@ async function buildOne(
       path ? `${id}=${path}` : id,
     ),
   };
+  const mask = (text: string) => session.masks?.data(text) ?? text;
+  const images = [...new Set(planned.images)].map(mask);
   const output = new OutputLines(
-    flags.quiet
+    options.quiet
       ? undefined
-      : (line) => {
-          const text = `${[...new Set(planned.images)].join(", ")} | ${line}`;
-          session.emit(notice(session.masks?.data(text) ?? text));
-        },
+      : (line) => session.emit({ kind: "build-output", images, line: mask(line) }),
   );
   const send = async (request: BuildCall) => {
     const result = await sendBuild(session, request, (text) => output.add(text)).catch(
@@ -221,12 +228,12 @@ async function buildOne(
 export function buildQueryOf(
   stack: string,
   { images, settings }: PlannedBuild,
-  flags: BuildFlags,
+  options: BuildOptions,
 ): URLSearchParams {
   const query = new URLSearchParams({
     stack,
-    dryRun: String(flags.dryRun === true),
-    ...(flags.includeDeployerBuilds && { ofDeployers: "true" }),
+    dryRun: String(options.dryRun === true),
+    ...(options.includeDeployerBuilds && { ofDeployers: "true" }),
     dockerfile: sentDockerfile,
     buildargs: JSON.stringify(settings.args ?? {}),
     labels: JSON.stringify(settings.labels ?? {}),

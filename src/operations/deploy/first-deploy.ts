@@ -1,19 +1,9 @@
 import { withAddress } from "../../api/syntax/port-addresses/address-text.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { abbreviateNames } from "../../project/undo-checks/finding.ts";
-import { notice, type OperationSession } from "../session.ts";
 
 /** Lists are truncated after this many items. */
 const itemsMax = 6;
-
-/** Prints the target cluster, so that the user notices a wrong context before the builds. */
-export async function printCluster(session: OperationSession, stack: string): Promise<void> {
-  const { Name, Swarm } = await session.client.system.info();
-  const size = Swarm.Nodes === 1 ? "1 node" : `${Swarm.Nodes} nodes`;
-  session.emit(
-    notice(`Stack ${stack} goes to the cluster of ${Name} (${size}), at ${session.client.host}`),
-  );
-}
 
 /** A new service in at most five lines. */
 export function serviceSummary(spec: ServiceSpecJson): string[] {

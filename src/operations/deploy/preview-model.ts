@@ -3,14 +3,22 @@ import { baseNames, buildsImage } from "../../project/plan/build-order.ts";
 import { withOwnNetworks } from "../../project/plan/own-networks.ts";
 import { planBuilds, withImageNames } from "../../project/plan/plan-builds.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
+import type { Project } from "../project/project.ts";
 import { readDockerfile } from "./build-images.ts";
 
 /** Renames a preview stack's networks and built images after the stack, so that it shares none with other stacks. */
-export async function previewModel(stack: string, model: StackModel): Promise<StackModel> {
-  return withOwnNetworks(stack, await withStackScopedImages(stack, model));
+export async function previewModel(
+  { stack, draft }: Project,
+  model: StackModel,
+): Promise<StackModel> {
+  return withOwnNetworks(stack, await withStackScopedImages(stack, model, !draft));
 }
 
-async function withStackScopedImages(stack: string, model: StackModel): Promise<StackModel> {
+async function withStackScopedImages(
+  stack: string,
+  model: StackModel,
+  hasDockerfiles: boolean,
+): Promise<StackModel> {
   const builds = planBuilds(stack, model);
   const builderOf = (image = "") => builds.find((build) => buildsImage(build, image))?.services[0];
   // Without `image`, a built service gets the default image name, which includes the stack's name.
@@ -30,7 +38,9 @@ async function withStackScopedImages(stack: string, model: StackModel): Promise<
     const renamed = image === undefined ? service : { ...service, fields: { ...fields, image } };
     if (build === undefined) return renamed;
     // The build itself reports a missing Dockerfile.
-    const text = await readDockerfile({ settings: build }).then(String, () => "");
+    const text = hasDockerfiles
+      ? await readDockerfile({ settings: build }).then(String, () => "")
+      : "";
     // Redirect base images that another service builds to that service, since their names have changed.
     const bases = [
       ...baseNames(text, build.args).map((base) => [base, imageContextPrefix + base]),

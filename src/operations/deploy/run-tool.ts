@@ -1,14 +1,13 @@
 import { randomBytes } from "node:crypto";
 import { dnsSafeKey } from "../../api/syntax/dns-safe-key.ts";
 import { must } from "../../base/assert.ts";
-import { invalidArgument } from "../../base/errors.ts";
-import { openProject, type Project, type ProjectFlags } from "../../cli/project/open-project.ts";
-import { formatUserError, type Session } from "../../cli/session.ts";
-import { deployStack } from "../../cli/stack/deploy-stack.ts";
+import { errorMessage, invalidArgument } from "../../base/errors.ts";
+import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { scopedName, serviceNameOf } from "../../project/names.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
 import { compareSpecs } from "../../project/plan/compare-specs.ts";
+import { withVersions } from "../../project/plan/file-versions.ts";
 import type { StackPlan } from "../../project/plan/plan-stack.ts";
 import { imageOf } from "../../project/plan/resolve-images.ts";
 import { toolModel } from "../../project/semantics/tool-model.ts";
@@ -22,21 +21,25 @@ import { makePlan } from "../plan/make-plan.ts";
 import { convertProjectMounts } from "../plan/place-folders.ts";
 import { identifyProjectFolder } from "../project/git-commit.ts";
 import { loadProject } from "../project/load-project.ts";
+import type { Project } from "../project/project.ts";
 import { parseFiles } from "../project/read-files.ts";
-import { defaultTimeout } from "../releases/submit.ts";
+import { type OperationSession, warning } from "../session.ts";
+import { delegateRegistryLogins } from "../stacks/delegate-logins.ts";
 import { listReleases } from "../stacks/release-calls.ts";
 import { listStackServices, readState } from "../stacks/stack-state.ts";
 import { mayDeploy } from "./authorize.ts";
-import { buildImages } from "./build-images.ts";
-import { dryRunDeploy } from "./pipeline.ts";
+import { type BuildOutput, buildImages } from "./build-images.ts";
+import { compareWithDeployed } from "./pipeline.ts";
 import { previewModel } from "./preview-model.ts";
 
 /** Timeout for checking whether a deployed service differs from the local project. */
 const comparisonTimeoutMs = 10_000;
 
-interface ToolFlags extends ProjectFlags, ChangeGuardFlags {
+export interface ToolOptions extends ChangeGuardFlags {
   readonly withRegistryAuth?: boolean;
+  /** Uses the service as the project has it, even if it is deployed. */
   readonly build?: boolean;
+  /** The command outlives this process, so the leader removes the temporary service. */
   readonly detach?: boolean;
 }
 
@@ -46,40 +49,32 @@ interface ToolFlags extends ProjectFlags, ChangeGuardFlags {
  * are unaffected. `deploy` is called first with the tool's missing dependencies.
  */
 export async function withToolService<T>(
-  session: Session,
+  session: OperationSession<BuildOutput>,
+  project: Project,
   name: string,
-  flags: ToolFlags,
+  options: ToolOptions,
   run: (service: string) => Promise<T>,
   deploy?: (services: readonly string[]) => Promise<void>,
 ): Promise<T> {
-  const tool = await findTool(session, name, flags);
-  if (tool === undefined || (tool.isDeployed && !flags.build)) {
-    if (flags.envFile)
-      throw invalidArgument(
-        `--env-file has no effect on the deployed service ${name}; add --build, or give the command variables with -e`,
-      );
-    if (tool && (await isOutdated(session, tool.project.stack, tool.key, flags)))
-      session.warn(
-        `${name} runs as it was deployed, which differs from this folder; to run what the folder has, add --build before the service's name`,
+  const tool = await findTool(session, project, name, options);
+  if (tool === undefined || (tool.isDeployed && !options.build)) {
+    if (project.chosenBy.envFile) throw unusedEnvFile(name);
+    if (tool && (await isOutdated(session, project, tool.key)))
+      session.emit(
+        warning(
+          `${name} runs as it was deployed, which differs from this folder; to run what the folder has, add --build before the service's name`,
+        ),
       );
     return await run(name);
   }
-  const missing = deploy ? await missingDependencies(session, tool.project, tool.key) : [];
+  const missing = deploy ? await missingDependencies(session, project, tool.key) : [];
   if (missing.length > 0) await deploy?.(missing);
-  // Stdout is reserved for the command's output.
-  const silent = { ...session, print: () => {} };
-  const plan = await planTool(silent, tool.project, tool.key, flags);
+  const plan = await planTool(session, project, tool.key, options);
   const service = must(plan.services[0], "the tool's service").name;
   let isLeftToLeader = false;
   try {
-    await deployStack(silent, plan, {
-      prune: false,
-      withRegistryAuth: flags.withRegistryAuth ?? false,
-      detach: true,
-      quiet: true,
-      waitTimeoutMs: 0,
-    });
-    isLeftToLeader = flags.detach === true;
+    await createTool(session, project.stack, plan, options);
+    isLeftToLeader = options.detach === true;
     return await run(service);
   } finally {
     // The leader removes these objects if this process cannot, and after a detached command.
@@ -90,24 +85,53 @@ export async function withToolService<T>(
     for (const [kind, name] of objects) {
       await session.client[kind].remove(name).catch((error: unknown) => {
         if (!hasStatus(error, 404))
-          session.warn(`${kind}/${name} was not removed: ${formatUserError(error)}`);
+          session.emit(warning(`${kind}/${name} was not removed: ${errorMessage(error)}`));
       });
     }
   }
 }
 
+/** The error for an env file that is named although the service runs as it was deployed. */
+export function unusedEnvFile(service: string): Error {
+  return invalidArgument(
+    `--env-file has no effect on the deployed service ${service}; add --build, or give the command variables with -e`,
+  );
+}
+
+// All of the plan's secrets and configs are new, because `toolModel` refers to existing ones as external.
+async function createTool(
+  session: OperationSession,
+  stack: string,
+  plan: StackPlan,
+  options: ToolOptions,
+): Promise<void> {
+  const { client } = session;
+  for (const text of plan.warnings) session.emit(warning(text));
+  for (const name of plan.toEncrypt ?? []) await client.networks.update(name, { Encrypted: true });
+  for (const network of plan.networks) await client.networks.create(network);
+  const ids = { secrets: new Map<string, string>(), configs: new Map<string, string>() };
+  for (const kind of ["secrets", "configs"] as const)
+    for (const { request } of plan[kind])
+      ids[kind].set(request.Name, (await client[kind].create(request)).ID);
+  const { spec } = withVersions(must(plan.services[0], "the tool's service"), ids);
+  await delegateRegistryLogins(session, stack, [imageOf(spec)]);
+  const headers = options.withRegistryAuth ? await registryAuthHeaders(imageOf(spec)) : {};
+  const { Warnings } = await client.services.create(spec, { headers });
+  for (const text of Warnings ?? []) session.emit(warning(text));
+}
+
 /** Finds the project's service for a short or full name. `key` is the service's key in the compose file. */
-async function findTool({ client }: Session, name: string, flags: ToolFlags) {
+async function findTool(
+  { client }: OperationSession,
+  project: Project,
+  name: string,
+  options: ToolOptions,
+) {
   const exists = (service: string) =>
     client.services.inspect(service).then(
       () => true,
       (error) => !hasStatus(error, 404),
     );
-  // Outside a project, let the daemon report the unknown service.
-  const project = await (flags.build
-    ? openProject(flags)
-    : openProject(flags).catch(() => undefined));
-  if (project === undefined) return undefined;
   const fullName = (key: string) => serviceNameOf(project.stack, key);
   // Parse as `compose up` does, and include the services of inactive profiles.
   const { up } = parseFiles(project, "up").model;
@@ -115,10 +139,10 @@ async function findTool({ client }: Session, name: string, flags: ToolFlags) {
   const key = keys.find((candidate) => candidate === name || fullName(candidate) === name);
   if (key !== undefined) {
     // A service outside the stack may have the short name.
-    const meansOtherService = name === key && !flags.build && (await exists(name));
-    if (!meansOtherService) return { project, key, isDeployed: await exists(fullName(key)) };
+    const meansOtherService = name === key && !options.build && (await exists(name));
+    if (!meansOtherService) return { key, isDeployed: await exists(fullName(key)) };
   }
-  if (!flags.build) return undefined;
+  if (!options.build) return undefined;
   throw invalidArgument(
     `--build needs a service of the project, not ${name}; the project has ${keys.join(", ")}`,
   );
@@ -126,22 +150,20 @@ async function findTool({ client }: Session, name: string, flags: ToolFlags) {
 
 // Whether a deploy would change the service's containers. Best effort: errors must not block the command.
 async function isOutdated(
-  session: Session,
-  stack: string,
+  session: OperationSession,
+  project: Project,
   key: string,
-  flags: ToolFlags,
 ): Promise<boolean> {
+  const { stack } = project;
   if (!(await mayDeploy(session, stack))) return false;
   const interrupted = AbortSignal.any([
     session.interrupted,
     AbortSignal.timeout(comparisonTimeoutMs),
   ]);
-  const options = { ...flags, deps: false, resolveImage: "never", waitTimeout: defaultTimeout };
-  const planned = await dryRunDeploy({ ...session, interrupted }, options, [key]).catch(
+  const options = { services: [key], deps: false, resolveImage: "never" } as const;
+  const planned = await compareWithDeployed({ ...session, interrupted }, project, options).catch(
     () => undefined,
   );
-  // A failed dry run may have left its response cache enabled.
-  session.client.responseCache = undefined;
   const { Spec, PreviousSpec } =
     planned?.release.Services.find(({ Name }) => Name === serviceNameOf(stack, key)) ?? {};
   if (!Spec || !PreviousSpec) return false;
@@ -152,7 +174,7 @@ async function isOutdated(
   );
 }
 
-async function missingDependencies(session: Session, project: Project, key: string) {
+async function missingDependencies(session: OperationSession, project: Project, key: string) {
   const { stack } = project;
   const [{ model }, deployed] = await Promise.all([
     loadProject(session, project, {}, [key]),
@@ -166,14 +188,14 @@ async function missingDependencies(session: Session, project: Project, key: stri
 }
 
 async function planTool(
-  session: Session,
+  session: OperationSession<BuildOutput>,
   project: Project,
   key: string,
-  flags: ToolFlags,
+  options: ToolOptions,
 ): Promise<StackPlan> {
   const { stack } = project;
   const { model: sourceModel, preview, redeploy } = await loadProject(session, project, {}, [key]);
-  const model = preview.kind ? await previewModel(stack, sourceModel) : sourceModel;
+  const model = preview.kind ? await previewModel(project, sourceModel) : sourceModel;
   const state = await readState(session, stack);
   const isTool = ({ name }: { readonly name: string }) => name === dnsSafeKey(stack, key);
   const checkoutDeploy = beginCheckoutDeploy(
@@ -183,12 +205,14 @@ async function planTool(
     preview,
   );
   const name = serviceNameOf(stack, key);
-  const findings = flags.build ? toolFindings(project, checkoutDeploy, redeploy, name) : [];
+  const findings = options.build ? toolFindings(project, checkoutDeploy, redeploy, name) : [];
   const [{ inputs: lastInputs }] = redeploy.groups;
   const lastBuild = lastInputs.Builds?.Services.find(({ Name }) => Name === name);
-  if (flags.build && lastBuild?.Arguments.length)
-    session.warn(
-      `this build lacks ${lastBuild.Arguments.join(", ")}, which the last deploy set with --build-arg`,
+  if (options.build && lastBuild?.Arguments.length)
+    session.emit(
+      warning(
+        `this build lacks ${lastBuild.Arguments.join(", ")}, which the last deploy set with --build-arg`,
+      ),
     );
   await reviewFindings(
     session,
@@ -198,7 +222,7 @@ async function planTool(
       [],
       session.now(),
     ),
-    flags,
+    options,
   );
   // Use the full model: how a folder is mounted depends on all services that use it, and another service may build the
   // tool's image.

@@ -1,7 +1,6 @@
 import { type ImageUseJson, imageUsesMax } from "../../api/wire/image.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { forEachLimited } from "../../base/async/for-each-limited.ts";
-import type { Session } from "../../cli/session.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import type { HeldImage } from "../../project/plan/database-images.ts";
 import type { DeployedService } from "../../project/plan/planned-database.ts";
@@ -14,6 +13,7 @@ import {
   type ResolveImage,
   withKnownImage,
 } from "../../project/plan/resolve-images.ts";
+import { type OperationSession, warning } from "../session.ts";
 import { type ImageLookup, lookUpImage } from "./pin-image.ts";
 
 /** The maximum number of concurrent image lookups. */
@@ -32,7 +32,7 @@ interface ResolvedImages {
  * get the same digest.
  */
 export async function resolveImages(
-  session: Session,
+  session: OperationSession,
   specs: readonly ServiceSpecJson[],
   services: readonly DeployedService[],
   choice: ResolveImage | ((spec: ServiceSpecJson, present?: DeployedService) => ResolveImage),
@@ -65,22 +65,22 @@ export async function resolveImages(
       continue;
     }
     const image = imageOf(request.spec);
-    const { found, warning, uses = [] } = lookups.get(image) ?? {};
+    const { found, warning: failure, uses = [] } = lookups.get(image) ?? {};
     // `IsSameImage` has one answer for each of the `uses` in the query.
     const isSame = found?.IsSameImage?.[uses.indexOf(imageUseKey(request))] ?? false;
     const { spec, held } = chooseImage(request, found, isSame);
     result.specs.push(spec);
     if (held) result.heldImages.push(held);
     const needsLookupResult = !isHeld(request) && !image.includes("@");
-    if (warning && needsLookupResult && !result.uncheckedImages.includes(image)) {
-      session.warn(warning);
+    if (failure && needsLookupResult && !result.uncheckedImages.includes(image)) {
+      session.emit(warning(failure));
       result.uncheckedImages.push(image);
     }
   }
   return result;
 }
 
-async function lookUpAll(session: Session, requests: readonly ImageRequest[]) {
+async function lookUpAll(session: OperationSession, requests: readonly ImageRequest[]) {
   const queries = [];
   for (const image of new Set(requests.filter(needsLookup).map(({ spec }) => imageOf(spec)))) {
     const uses = new Set(requests.filter(({ spec }) => imageOf(spec) === image).map(imageUseKey));

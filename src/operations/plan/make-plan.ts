@@ -1,5 +1,4 @@
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
-import type { Session } from "../../cli/session.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { requireSkepd } from "../../client/connection/require-skepd.ts";
 import { openNetworkErrors } from "../../project/plan/open-networks.ts";
@@ -16,6 +15,7 @@ import {
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import { checkDroppedEntries } from "../../project/specs/dropped-entries.ts";
 import { patchedSpecs } from "../../project/variables/recorded/patch-spec.ts";
+import type { OperationSession } from "../session.ts";
 import { readState } from "../stacks/stack-state.ts";
 import { withFailedJobs } from "../wait/jobs.ts";
 import { warnOfMissingVolumes } from "./external-volumes.ts";
@@ -40,7 +40,7 @@ export interface VariableChangeBaseline {
  * network cannot become internal, or the model lacks a protective entry of its files.
  */
 export async function makePlan(
-  session: Session,
+  session: OperationSession,
   stack: string,
   model: StackModel,
   resolveImage: ResolveImage,

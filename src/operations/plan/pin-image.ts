@@ -1,9 +1,9 @@
 import type { DistributionJson } from "../../api/wire/image.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { errorMessage, isClusterError } from "../../base/errors.ts";
-import type { Session } from "../../cli/session.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { withDigest } from "../../project/plan/resolve-images.ts";
+import { type OperationSession, warning } from "../session.ts";
 
 /** Keeps an unresponsive registry from blocking the command. */
 const lookupTimeoutMs = 15_000;
@@ -14,14 +14,14 @@ const lookupTimeoutMs = 15_000;
  * reports a name conflict (409).
  */
 export async function pinImage(
-  session: Session,
+  session: OperationSession,
   spec: ServiceSpecJson,
   headers: Readonly<Record<string, string>>,
 ): Promise<ServiceSpecJson> {
   const image = spec.TaskTemplate.ContainerSpec?.Image ?? "";
   if (image === "" || image.includes("@")) return spec;
-  const { found, warning } = await lookUpImage(session, image, headers);
-  if (warning) session.warn(warning);
+  const { found, warning: failure } = await lookUpImage(session, image, headers);
+  if (failure) session.emit(warning(failure));
   return found ? withDigest(spec, found.Descriptor.digest, found.Platforms) : spec;
 }
 
@@ -33,7 +33,7 @@ export interface ImageLookup {
 
 /** Lets the daemon resolve an image. Each of `uses` is an `ImageUseJson`. Throws like `pinImage`. */
 export async function lookUpImage(
-  session: Session,
+  session: OperationSession,
   image: string,
   headers: Readonly<Record<string, string>>,
   uses?: readonly string[],
@@ -42,8 +42,10 @@ export async function lookUpImage(
   try {
     const found = await session.client.images.resolve(image, { headers, signal, use: uses });
     if (!found.RegistryError) return { found };
-    const warning = `the registry of ${image} has failed, so the tag may have moved since the swarm pushed it (${found.RegistryError})`;
-    return { found, warning };
+    return {
+      found,
+      warning: `the registry of ${image} has failed, so the tag may have moved since the swarm pushed it (${found.RegistryError})`,
+    };
   } catch (error) {
     // An unreachable daemon is fatal, unlike an unreachable registry.
     if (isClusterError(error, "UNAVAILABLE") && !signal.aborted) throw error;

@@ -9,7 +9,6 @@ import type {
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { invalidArgument, isClusterError } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
-import type { Session } from "../../cli/session.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
 import { escapeControlInLines } from "../../client/text/escape-control.ts";
 import { applyPlacements, placementLine } from "../../project/folders/apply-placements.ts";
@@ -25,6 +24,7 @@ import type { StackModel } from "../../project/schema/stack-model.ts";
 import type { CheckoutDeploy } from "../checkout/open-checkout.ts";
 import { type PackedMount, packMounts } from "../checkout/pack-mounts.ts";
 import { withRetry } from "../retry-request.ts";
+import { notice, type OperationSession, warning } from "../session.ts";
 import { findPaths } from "../stacks/find-paths.ts";
 import { getRelease, listReleases } from "../stacks/release-calls.ts";
 import { listStackServices } from "../stacks/stack-state.ts";
@@ -33,16 +33,16 @@ export interface FolderOptions {
   readonly dryRun?: boolean;
   readonly quiet?: boolean;
   /** Defaults to the local file system. */
-  readonly disk?: Disk;
-  readonly checkoutDeploy?: CheckoutDeploy;
+  readonly disk?: Disk | undefined;
+  readonly checkoutDeploy?: CheckoutDeploy | undefined;
 }
 
 /**
- * Converts bind mounts of project paths into volumes and secrets, prints the result for each, and uploads large
+ * Converts bind mounts of project paths into volumes and secrets, reports the result for each, and uploads large
  * archives that the cluster lacks. Throws INVALID_ARGUMENT before anything is uploaded.
  */
 export async function convertProjectMounts(
-  session: Session,
+  session: OperationSession,
   stack: string,
   model: StackModel,
   options: FolderOptions,
@@ -58,7 +58,7 @@ export async function convertProjectMounts(
     checkoutDeploy,
     disk = localDisk(paths.folder, checkoutDeploy?.isWithheld),
   } = options;
-  const print = (line: string) => quiet || session.print(escapeControlInLines(line));
+  const note = (text: string) => quiet || session.emit(notice(escapeControlInLines(text)));
   const state = await withRetry(session, () => readStackState(session, stack));
   const history = mountHistoryOf(stack, paths, { ...state, here: checkoutDeploy?.place });
   if (checkoutDeploy) Object.assign(checkoutDeploy.pathLabels, history.labels.recorded);
@@ -88,11 +88,11 @@ export async function convertProjectMounts(
     const prefix = `mount ${placement.source.displayPath}`;
     const report = pathReport(placed, placement.nodePath ?? "", nodeContext);
     if (report?.refusal) throw invalidArgument(`${prefix}: ${report.refusal}`);
-    print(report ? `${prefix}: ${report.text}` : placementLine(placement));
-    for (const note of [placement.note, ...(placement.notes ?? [])])
-      if (note) print(`${prefix}: ${note}`);
-    for (const warning of [placement.warning, report?.warning])
-      if (warning) session.warn(`${prefix}: ${warning}`);
+    note(report ? `${prefix}: ${report.text}` : placementLine(placement));
+    for (const text of [placement.note, ...(placement.notes ?? [])])
+      if (text) note(`${prefix}: ${text}`);
+    for (const text of [placement.warning, report?.warning])
+      if (text) session.emit(warning(`${prefix}: ${text}`));
   }
   const secrets = { ...placed.secrets };
   // Large archives are encrypted and stored as images. An empty image ID means that the cluster lacks the archive.
@@ -102,7 +102,7 @@ export async function convertProjectMounts(
   for (const { source, encrypted, existingImage } of large) {
     let image = existingImage;
     if (image === "")
-      print(
+      note(
         `${dryRun ? "Would send" : "Sending"} ${source.displayPath} (${formatBytes(encrypted.bytes)})`,
       );
     if (image === "" && !dryRun)
@@ -116,7 +116,10 @@ export async function convertProjectMounts(
   return { ...placed, secrets };
 }
 
-async function readStackState(session: Session, stack: string): Promise<DeployedStackInfo> {
+async function readStackState(
+  session: OperationSession,
+  stack: string,
+): Promise<DeployedStackInfo> {
   const running = (await listStackServices(session, stack)).map(({ Spec }) => Spec);
   // The last deployed spec of each service that has since been removed.
   const earlier: ServiceSpecJson[] = [];
@@ -141,7 +144,7 @@ async function readStackState(session: Session, stack: string): Promise<Deployed
 // Asks which archives the cluster has. Called even without large archives, because the daemon also checks node
 // versions.
 async function findFiles(
-  session: Session,
+  session: OperationSession,
   stack: string,
   firstUpload: Source,
   body: FilesQueryJson,
@@ -159,7 +162,7 @@ async function findFiles(
 }
 
 async function uploadArchive(
-  session: Session,
+  session: OperationSession,
   stack: string,
   { bytes, chunks }: NonNullable<Packed["encrypted"]>,
 ): Promise<string> {

@@ -3,7 +3,6 @@ import type { ServiceJson } from "../../api/wire/service.ts";
 import type { InputsJson } from "../../api/wire/variables.ts";
 import { must } from "../../base/assert.ts";
 import { isClusterError } from "../../base/errors.ts";
-import type { Session } from "../../cli/session.ts";
 import { noDisk } from "../../project/folders/disk.ts";
 import { serviceNameOf } from "../../project/names.ts";
 import { withOwnNetworks } from "../../project/plan/own-networks.ts";
@@ -17,6 +16,7 @@ import { inputGroups, joinGroups } from "../../project/variables/recorded/input-
 import type { Blocker, EvaluatedChange } from "../../project/variables/recorded/read-change.ts";
 import { haveSameMounts, readChange } from "../../project/variables/recorded/read-change.ts";
 import { readNodeCapabilities } from "../project/load-project.ts";
+import type { OperationSession } from "../session.ts";
 import { makePlan } from "./make-plan.ts";
 import { convertProjectMounts } from "./place-folders.ts";
 
@@ -45,7 +45,7 @@ export interface ValuesChange {
  * files with the old and the new values, and applies the difference. `services` are those of the release.
  */
 export async function planValues(
-  session: Session,
+  session: OperationSession,
   stack: string,
   { from, edit, keepsImages = false }: ValuesChange,
   services: readonly ServiceJson[],
@@ -90,13 +90,13 @@ interface GroupPlan extends EvaluatedChange, ChangedPart {
 }
 
 async function planGroup(
-  session: Session,
+  session: OperationSession,
   stack: string,
   change: Omit<GroupPlan, keyof ChangedPart>,
   services: readonly ServiceJson[],
 ): Promise<GroupPlan | Blocker> {
   const { to } = change;
-  const prepare = async (reporter: Session, rendered: StackModel) => {
+  const prepare = async (reporter: OperationSession, rendered: StackModel) => {
     const model = to.Preview ? withOwnNetworks(stack, rendered) : rendered;
     // Identical mounts produce no difference, so they need no conversion.
     if (haveSameMounts(change.before, change.after)) return model;
@@ -106,7 +106,7 @@ async function planGroup(
       disk: noDisk,
     });
   };
-  const silent = { ...session, warn() {} };
+  const silent = { ...session, emit() {} };
   const before = await prepare(silent, change.before).catch((error: unknown) => {
     if (isClusterError(error, "INVALID_ARGUMENT")) return undefined;
     throw error;

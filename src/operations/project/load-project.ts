@@ -1,8 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Command } from "commander";
 import { type InputsJson, noImports, type ValuesJson } from "../../api/wire/variables.ts";
-import type { Project } from "../../cli/project/open-project.ts";
-import { collect } from "../../cli/session.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
 import { type UpNotes, upNotes } from "../../project/plan/present-services.ts";
@@ -24,11 +21,12 @@ import { secretValues } from "../../project/variables/stored-files.ts";
 import type { OperationSession } from "../session.ts";
 import { listStackServices } from "../stacks/stack-state.ts";
 import { missingFileFallback } from "./missing-files.ts";
-import { openPreview, type Preview, type PreviewFlags } from "./preview.ts";
+import { openPreview, type Preview, type PreviewOptions } from "./preview.ts";
+import type { Project } from "./project.ts";
 import { readModel } from "./read-files.ts";
 import { checkoutOf, readDeployValues } from "./read-variables.ts";
 
-export interface UpFlags extends PreviewFlags {
+export interface UpOptions extends PreviewOptions {
   readonly profile?: readonly string[];
   readonly asCompose?: boolean;
   readonly deps?: boolean;
@@ -48,24 +46,6 @@ export interface LoadedProject extends UpNotes, Pick<Project, "setting"> {
   readonly secretVersions: ValuesJson;
 }
 
-/** Adds `--profile`, `--no-deps` and `--as-compose`. */
-export function withUpFlags(command: Command): Command {
-  return command
-    .option(
-      "--profile <name>",
-      "include the services of this profile, or * for all profiles (default: COMPOSE_PROFILES)",
-      collect,
-    )
-    .option(
-      "--no-deps",
-      "leave out the services that the named ones depend on, and do not wait for them",
-    )
-    .option(
-      "--as-compose",
-      "also apply Compose semantics to services that have those of `stack deploy`, which restarts them",
-    );
-}
-
 /**
  * Reads a project as `docker compose up` does. The `named` services are enabled regardless of profiles. Throws all file
  * errors together.
@@ -73,41 +53,39 @@ export function withUpFlags(command: Command): Command {
 export async function loadProject(
   session: OperationSession,
   project: Project,
-  flags: UpFlags,
+  options: UpOptions,
   named: readonly string[] = [],
 ): Promise<LoadedProject> {
   const { stack } = project;
-  const baseContext = { ...noContext, stack, named, convertsAll: flags.asCompose ?? false };
+  const baseContext = { ...noContext, stack, named, convertsAll: options.asCompose ?? false };
   const [services, nodes, { values, current, lines }, releases] = await Promise.all([
     listStackServices(session, stack),
     readNodeCapabilities(session),
-    readDeployValues(session, project, flags.envFrom),
+    readDeployValues(session, project, options.envFrom),
     // The deploy itself reports this error.
     session.client.releases.list(stack).catch(() => []),
   ]);
   const retainedFileNotes = new Set<string>();
-  const keepsFile = missingFileFallback(project.folder, releases, (line) =>
-    retainedFileNotes.add(line),
-  );
+  const keepsFile = missingFileFallback(project, releases, (line) => retainedFileNotes.add(line));
   const context = {
     ...baseContext,
     keepsFile,
     deployedSpecs: services.map(({ Spec }) => Spec),
     nodes,
   };
-  const preview = openPreview(session, project, flags, values);
-  const checkout = checkoutOf(project, preview.isWithheld);
+  const preview = openPreview(session, project, options, values);
+  const checkout = project.draft?.checkout ?? checkoutOf(project, preview.isWithheld);
   const reading = readCheckout(
     checkout,
     values ?? { Stored: {}, Imports: noImports, Release: 0, Hidden: [] },
-    (setting) => ({ ...context, profiles: profilesOf(setting, flags) }),
+    (setting) => ({ ...context, profiles: profilesOf(setting, options) }),
   );
   const { model, problems, setting, inputs, store } = reading;
   session.hide?.(secretValues(inputs, [stack, ...project.sources.map(({ text }) => text)]));
   checkNothingHidden(project.sources, context.deployedSpecs);
   problems.refuseDropped();
   problems.check();
-  const notes = upNotes(model, reading.context, flags);
+  const notes = upNotes(model, reading.context, options);
   const variableNotes = checkoutNotes(checkout, reading);
   const releasedNames = releasedServices(releases, services).map(({ Spec }) => Spec.Name);
   // Before the first release, `values.Inputs` belongs to the stack that `--env-from` names, so ignore it.
@@ -121,7 +99,7 @@ export async function loadProject(
     secretVersions: versions,
     setting,
     preview,
-    revision: values?.Revision,
+    revision: project.draft?.revision ?? values?.Revision,
     inputs: current && { ...inputs, ...changeFields(current, store.after), Preview: preview.kind },
     lines: [...lines, ...variableNotes.lines, ...notes.lines, ...retainedFileNotes],
     warnings: [...problems.warnings.map(problemLine), ...variableNotes.warnings, ...notes.warnings],
@@ -139,22 +117,22 @@ function changeFields(before: Store, after: Store): Partial<InputsJson> {
 /** Reads the project as for its first deploy, without asking a cluster. */
 export function loadProjectOffline(
   project: Project,
-  flags: UpFlags,
+  options: UpOptions,
   named: readonly string[],
 ): ReturnType<typeof readModel> {
   const { stack, setting } = project;
-  const context = { ...noContext, stack, profiles: profilesOf(setting, flags), named };
+  const context = { ...noContext, stack, profiles: profilesOf(setting, options), named };
   const { model, warnings } = readModel({ ...project, context }, "up");
   return {
     model: chooseServices({ stack, services: [], releases: [] }, model, named, {
-      withDependencies: flags.deps ?? true,
+      withDependencies: options.deps ?? true,
     }).model,
-    warnings: [...warnings, ...upNotes(model, context, flags).warnings],
+    warnings: [...warnings, ...upNotes(model, context, options).warnings],
   };
 }
 
-function profilesOf(setting: Project["setting"], flags: UpFlags): string[] {
-  return (flags.profile ?? [setting("COMPOSE_PROFILES") ?? ""])
+function profilesOf(setting: Project["setting"], options: UpOptions): string[] {
+  return (options.profile ?? [setting("COMPOSE_PROFILES") ?? ""])
     .flatMap((list) => list.split(","))
     .flatMap((name) => name.trim() || []);
 }

@@ -2,13 +2,15 @@ import type { ReleaseJson } from "../../api/wire/release.ts";
 import { findGitRoot, gitWouldIgnore } from "../../project/checkout/git-ignored.ts";
 import { isBelow, projectRelativePath } from "../../project/schema/project-paths.ts";
 import type { UpContext } from "../../project/semantics/draft.ts";
+import type { Project } from "./project.ts";
 
 /**
  * Returns a predicate for whether a secret or config whose file is missing may keep its deployed content. That is
- * allowed if the file is git-ignored or outside the repository. Each case is passed to `report`.
+ * allowed if the file is git-ignored or outside the repository. Each such case is passed to `report`. A draft
+ * has only the files that the user has attached, so it keeps all others.
  */
 export function missingFileFallback(
-  folder: string,
+  { folder, draft }: Project,
   releases: readonly ReleaseJson[],
   report: (line: string) => void,
 ): NonNullable<UpContext["keepsFile"]> {
@@ -16,6 +18,7 @@ export function missingFileFallback(
   return (noun, name, path) => {
     const deployed = currentRelease?.[noun === "secret" ? "Secrets" : "Configs"];
     if (!deployed?.some(({ Name }) => Name === name)) return false;
+    if (draft) return true;
     const repoRoot = findGitRoot(folder);
     if (repoRoot === undefined) return false;
     const belongsInGit = isBelow(path, repoRoot) && !gitWouldIgnore(repoRoot, [path]).has(path);

@@ -2,21 +2,20 @@ import { existsSync } from "node:fs";
 import { basename, relative, resolve } from "node:path";
 import { readLifetimeMs } from "../../api/syntax/lifetime.ts";
 import type { StackValuesJson } from "../../api/wire/variables.ts";
-import type { Project } from "../../cli/project/open-project.ts";
 import { isBuildOutput, isToolLeftover } from "../../project/checkout/generated-files.ts";
 import { findGitRoot, loadGitIgnored } from "../../project/checkout/git-ignored.ts";
 import { parentsOf } from "../../project/checkout/merge-entries.ts";
 import { isBelow, isWithin, projectRelativePath } from "../../project/schema/project-paths.ts";
 import { invalid } from "../../project/values/values.ts";
 import { type OperationSession, warning } from "../session.ts";
+import type { Project } from "./project.ts";
 
 /** The maximum number of warnings about withheld files. */
 const warningsMax = 20;
 
-export interface PreviewFlags {
+export interface PreviewOptions {
   readonly envFrom?: string;
   readonly expires?: string;
-  readonly envFile?: readonly string[] | undefined;
   readonly withFile?: readonly string[];
 }
 
@@ -33,7 +32,7 @@ export interface Preview {
 
 /** The kind is fixed by the stack's first deploy. */
 function previewKindOf(
-  { envFrom, expires }: PreviewFlags,
+  { envFrom, expires }: PreviewOptions,
   values: StackValuesJson | undefined,
 ): string | undefined {
   if (values?.Release) return values.Inputs?.Preview;
@@ -43,19 +42,20 @@ function previewKindOf(
 
 export function openPreview(
   session: OperationSession,
-  { stack, folder }: Project,
-  flags: PreviewFlags,
+  { stack, folder, chosenBy, draft }: Project,
+  options: PreviewOptions,
   values: StackValuesJson | undefined,
 ): Preview {
-  const kind = previewKindOf(flags, values);
-  const allowedPaths = (flags.withFile ?? []).map((path) => {
+  const kind = previewKindOf(options, values);
+  if (draft) return { kind, isWithheld: () => false };
+  const allowedPaths = (options.withFile ?? []).map((path) => {
     if (path !== "" && existsSync(resolve(folder, path))) return resolve(folder, path);
     throw invalid("--with-file", path, "a file or folder, relative to the compose file");
   });
   if (kind === undefined) return { kind, isWithheld: () => false };
   const repoRoot = findGitRoot(folder) ?? folder;
   const envFiles = [
-    ...(flags.envFile ?? []),
+    ...(chosenBy.envFile ?? []),
     ...(process.env["COMPOSE_ENV_FILES"]?.split(",").filter(Boolean) ?? []),
   ];
   allowedPaths.push(...envFiles.map((path) => resolve(path.trim())));

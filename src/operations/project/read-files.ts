@@ -1,8 +1,5 @@
 import { readFileSync, statSync } from "node:fs";
-import { dirname, resolve } from "node:path";
-import { decodeText } from "../../base/decode-text.ts";
-import { invalidArgument } from "../../base/errors.ts";
-import { checkFileSize, readBounded, readFlagFile } from "../../base/flag-file.ts";
+import { checkFileSize } from "../../base/flag-file.ts";
 import type { ComposeSource, Files } from "../../project/load/load.ts";
 import { problemLine } from "../../project/problems.ts";
 import type { Purpose } from "../../project/schema/check-project.ts";
@@ -19,26 +16,6 @@ export interface ComposeFiles extends Pick<Files, "envFiles"> {
   readonly folder: string;
   /** Variables that override the environment. */
   readonly variables?: Readonly<Record<string, string>>;
-}
-
-/** Reads the values of `--compose-file`. Throws INVALID_ARGUMENT. */
-export async function readComposeFiles(values: readonly string[] = []): Promise<ComposeFiles> {
-  const paths = values.flatMap((path) => path.split(","));
-  const first = paths[0];
-  if (first === undefined) {
-    throw invalidArgument(
-      "no compose file is given: name one with -c, or use -c - for standard input",
-    );
-  }
-  const sources: ComposeSource[] = [];
-  for (const file of paths) {
-    const text =
-      file === "-"
-        ? decodeText(await readBounded(process.stdin, "standard input"), "standard input")
-        : await readFlagFile("--compose-file", file);
-    sources.push({ file, text });
-  }
-  return { sources, folder: first === "-" ? process.cwd() : dirname(resolve(first)) };
 }
 
 /** Like `readStack`, with the environment and the files of this machine. */

@@ -2,7 +2,6 @@ import { existsSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import type { StackValuesJson } from "../../api/wire/variables.ts";
 import { decodeText } from "../../base/decode-text.ts";
-import type { Project } from "../../cli/project/open-project.ts";
 import { checkoutName } from "../../client/connection/client-name.ts";
 import { findGitRoot, gitTracks } from "../../project/checkout/git-ignored.ts";
 import { checkStackName } from "../../project/names.ts";
@@ -12,6 +11,7 @@ import type { Checkout } from "../../project/variables/read-inputs.ts";
 import { secretValues, storedNames } from "../../project/variables/stored-files.ts";
 import type { OperationSession } from "../session.ts";
 import { readValuesIfAllowed } from "../stacks/stored-values.ts";
+import type { Project } from "./project.ts";
 import { readBytes } from "./read-files.ts";
 
 /** The stored variables that a deploy uses in addition to its files. */

@@ -5,13 +5,14 @@ import { filterQuery, type Session } from "../../cli/session.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import type { FoundPaths } from "../../project/folders/host-paths.ts";
 import { withRetry } from "../retry-request.ts";
+import type { OperationSession } from "../session.ts";
 
 /** Limits the length of a request's URL. */
 const pathsPerRequest = 32;
 
 /** Asks which nodes have these host paths. Empty if the user is not an admin, or the daemon is dockerd. */
 export async function findPaths(
-  session: Session,
+  session: OperationSession,
   candidates: readonly string[],
 ): Promise<FoundPaths> {
   // Skip templated paths, which are expanded per task.

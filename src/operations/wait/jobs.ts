@@ -1,14 +1,17 @@
 import { isJob } from "../../api/wire/service.ts";
-import type { Session } from "../../cli/session.ts";
 import type { ServiceStep, StackPlan } from "../../project/plan/plan-stack.ts";
 import { isScheduled } from "../../project/values/skep-labels.ts";
+import type { OperationSession } from "../session.ts";
 import { fetchConditionState } from "./wait-for-dependencies.ts";
 
 /**
  * Marks unchanged jobs that have failed permanently, so that they run again. A service whose completion others wait for
  * counts as a job.
  */
-export async function withFailedJobs(session: Session, plan: StackPlan): Promise<StackPlan> {
+export async function withFailedJobs(
+  session: OperationSession,
+  plan: StackPlan,
+): Promise<StackPlan> {
   const completion = "service_completed_successfully";
   const awaited = plan.services
     .flatMap(({ dependsOn }) => dependsOn)

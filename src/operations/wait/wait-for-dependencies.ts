@@ -7,6 +7,7 @@ import { defined } from "../../base/defined.ts";
 import { filterQuery, type Session } from "../../cli/session.ts";
 import type { Dependency } from "../../project/schema/dependencies.ts";
 import { progressReporter } from "../progress.ts";
+import type { OperationSession } from "../session.ts";
 import { awaitOutcome, type Observation, throwUnlessDone } from "./await-outcome.ts";
 import { convergenceOf } from "./convergence.ts";
 import { observeService } from "./observe.ts";
@@ -70,7 +71,7 @@ async function fetchWaitReasons(session: Session, id: string) {
 
 /** Asks the daemon whether a service fulfils a condition. */
 export async function fetchConditionState(
-  session: Session,
+  session: OperationSession,
   id: string,
   condition: NonNullable<Dependency["condition"]>,
 ): Promise<ConditionState> {

@@ -39,6 +39,7 @@ export function withoutBuilds(
   running: RunningStack,
   chosen: StackModel,
   fullModel: StackModel,
+  advice = "deploy without --no-build",
 ): BuiltStack & { readonly adminWarnings: string[] } {
   const { stack } = running;
   const model = withImageNames(stack, chosen);
@@ -46,7 +47,7 @@ export function withoutBuilds(
   const warnings: string[] = [];
   for (const name of new Set(model.services.map(({ fields }) => fields.image ?? ""))) {
     if (!fullModel.services.some((service) => isBuilderOf(stack, service, name))) continue;
-    const last = lastBuildOf(running, name, "deploy without --no-build");
+    const last = lastBuildOf(running, name, advice);
     if (last !== undefined) images.set(name, last.image);
     // "Deployer" is a role with fewer permissions than an admin.
     if (last?.isDeployersBuild)

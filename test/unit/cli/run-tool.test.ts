@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { showingBuilds } from "../../../src/cli/build/build-output.ts";
+import { openProject } from "../../../src/cli/project/open-project.ts";
 import type { Session } from "../../../src/cli/session.ts";
 import { ApiClient, type CallOptions } from "../../../src/client/connection/client.ts";
 import { ApiError } from "../../../src/client/routes/api-error.ts";
@@ -45,8 +47,12 @@ describe("running a service of an inactive profile", () => {
       interrupted: new AbortController().signal,
     } as unknown as Session;
     for (const flags of [{}, { withRegistryAuth: true }])
-      await withToolService(session, "tool", { ...flags, projectDirectory: folder }, () =>
-        Promise.resolve(),
+      await withToolService(
+        showingBuilds(session),
+        await openProject({ projectDirectory: folder }),
+        "tool",
+        flags,
+        () => Promise.resolve(),
       );
     assert.deepEqual(sent, [false, true]);
   });

@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { runCommand } from "../../../../src/base/command.ts";
+import { showingBuilds } from "../../../../src/cli/build/build-output.ts";
+import { openProject } from "../../../../src/cli/project/open-project.ts";
 import { ApiClient } from "../../../../src/client/connection/client.ts";
 import { withToolService } from "../../../../src/operations/deploy/run-tool.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
@@ -62,9 +64,10 @@ describe("a clone without env files", () => {
   it("runs a service that is not deployed with the stack's values", async () => {
     const session = aSession({ client: new ApiClient(shop.daemon.address) });
     const env = await withToolService(
-      session,
+      showingBuilds(session),
+      await openProject({ file: [clone] }),
       "tool",
-      { file: [clone] },
+      {},
       async (name) => shop.container(name)?.env,
     );
     assert.deepEqual(env, ["COLOUR=#fff", "HASH=a$b", "MODE=kept", "PW=hunter1"]);
