@@ -89,29 +89,4 @@ function stepLines(service: ReleaseServiceJson, names: NetworkNames, isFull: boo
   }
 }
 
-<<<<<<< main
-// Shortens image digests for readability, and hides the random IDs of secret and config versions.
-function fieldLines(changes: readonly FieldChange[]): string[] {
-  return changes.map((change) => {
-    const isVersion = /\]\.(Secret|Config)ID$/.test(change.field) && change.before && change.after;
-    if (isVersion) return `    ~ ${change.field.replace(/\.\w+$/, "")}: other content`;
-    return `    ${changeLine(change).replace(/(@sha256:[0-9a-f]{12})[0-9a-f]{52}/g, "$1…")}`;
-  });
-=======
-function descriptionOf({
-  Failure,
-  RollbackTo,
-  ChangedVariables,
-  Services,
-  Stack,
-}: ReleaseJson): string {
-  if (Failure !== undefined) return Failure.Message;
-  if (RollbackTo !== undefined) return `rollback to ${RollbackTo}`;
-  if (ChangedVariables !== undefined) return `variables: ${ChangedVariables.join(", ")}`;
-  const signs = { create: "+", remove: "-", update: "", retry: "", record: "" };
-  const changed = Services.flatMap(({ Name, Action }) =>
-    Action === "keep" ? [] : signs[Action] + Name.replace(`${Stack}_`, ""),
-  );
-  return changed.join(", ") || "no service changed";
->>>>>>> mine
 }
