@@ -1,3 +1,4 @@
+import type { GuardFindingJson } from "./guard.ts";
 import type { NodeJson } from "./node.ts";
 import type { ServiceJson } from "./service.ts";
 import type { TaskJson } from "./task.ts";
@@ -36,8 +37,18 @@ export interface ConsoleMessageJson {
   text: string;
 }
 
+/** What the dry run of an operation has said. */
+export interface PreviewJson {
+  /** The changes of its release, or "". */
+  diff: string;
+  messages: ConsoleMessageJson[];
+  /** The findings whose names the confirming request must list in `accept`, separated by commas. */
+  questions: GuardFindingJson[];
+}
+
 /** The only text message that the console's server sends on a WebSocket, before it closes it. Data is binary. */
 export interface SocketErrorJson {
   status: number;
   message: string;
+  Findings?: GuardFindingJson[];
 }

@@ -1,8 +1,11 @@
 import type { WebSocket } from "ws";
+import type { Mask } from "../../api/syntax/variables/mask.ts";
 import type { SocketErrorJson } from "../../api/wire/console.ts";
+import type { GuardFindingJson } from "../../api/wire/guard.ts";
 import { errorMessage, isClusterError } from "../../base/errors.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
+import { GuardRefusal, nameOf } from "../../operations/guard/review-findings.ts";
 import type { RequestSession } from "./request-session.ts";
 
 export interface JsonCall {
@@ -41,10 +44,28 @@ export async function sendAll(socket: WebSocket, chunks: AsyncIterable<Buffer>):
   }
 }
 
-/** Converts an error to the HTTP status and message sent to the page. */
+/** Converts an error to the HTTP status and message sent to the page, with the findings that need an answer. */
 export function errorResponseOf(error: unknown, session?: RequestSession): SocketErrorJson {
-  const message = session?.masks.message(errorMessage(error)) ?? errorMessage(error);
-  if (error instanceof ApiError) return { status: error.status, message };
+  const mask = session?.masks.message ?? String;
+  const message = mask(error instanceof GuardRefusal ? error.summary : errorMessage(error));
+  if (error instanceof ApiError || error instanceof GuardRefusal) {
+    const status = error instanceof ApiError ? error.status : 409;
+    const Findings = maskFindings(error.findings, mask);
+    return { status, message, ...(Findings.length > 0 && { Findings }) };
+  }
   if (isClusterError(error, "INVALID_ARGUMENT")) return { status: 400, message };
   return { status: isClusterError(error, "UNAVAILABLE") ? 502 : 500, message };
+}
+
+/** Masks the texts of findings. The names stay, because the answers must match them. */
+export function maskFindings(
+  findings: readonly GuardFindingJson[],
+  mask: Mask,
+): GuardFindingJson[] {
+  return findings.map((finding) => ({
+    ...finding,
+    Name: nameOf(finding),
+    Text: mask(finding.Text),
+    Advice: mask(finding.Advice),
+  }));
 }

@@ -154,10 +154,8 @@ export class ConsoleServer {
 
 function sendError(response: ServerResponse, error: unknown, session: RequestSession): void {
   if (response.headersSent) return void response.destroy();
-  const { status, message } = errorResponseOf(error, session);
+  const { status, ...body } = errorResponseOf(error, session);
   if (error instanceof ApiError && error.reason) response.setHeader(reasonHeader, error.reason);
-  const Findings = error instanceof ApiError ? error.findings : [];
-  const body = { message, ...(Findings.length > 0 && { Findings }) };
   sendJson(response, status, withMessages(body, session));
 }
 

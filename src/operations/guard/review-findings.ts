@@ -27,17 +27,16 @@ export interface ReviewOptions {
 
 /** The change was not made. Repeat it with the names of `findings` in `accept`. */
 export class GuardRefusal extends Error {
-  /** One for each finding, including those that need no answer. */
-  readonly messages: readonly Message[];
+  /** The findings that need an answer. */
+  readonly findings: readonly GuardFindingJson[];
+  /** The message without the advice, which names flags. */
+  readonly summary: string;
 
   constructor(messages: readonly Message[], outcome: string, advice: string) {
-    super([...messages.map(({ text }) => text), `${outcome}; ${advice}`].join("\n"));
-    this.messages = messages;
-  }
-
-  /** The findings that need an answer. */
-  get findings(): GuardFindingJson[] {
-    return unansweredIn(this.messages);
+    const summary = [...messages.map(({ text }) => text), outcome].join("\n");
+    super(`${summary}; ${advice}`);
+    this.findings = unansweredIn(messages);
+    this.summary = summary;
   }
 }
 

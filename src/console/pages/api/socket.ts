@@ -29,8 +29,8 @@ export function openSocket(
     socket.onmessage = ({ data }: MessageEvent<string | ArrayBuffer>) => {
       // Binary messages are data. A text message is an error.
       if (typeof data !== "string") return onData(new Uint8Array(data));
-      const { status, message } = JSON.parse(data) as SocketErrorJson;
-      reject(new ApiError(status, message));
+      const { status, message, Findings } = JSON.parse(data) as SocketErrorJson;
+      reject(new ApiError(status, message, undefined, Findings));
     };
     socket.onclose = ({ code }) => {
       signal.removeEventListener("abort", close);
