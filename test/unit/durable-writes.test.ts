@@ -24,8 +24,8 @@ const exceptions: Readonly<Record<string, string>> = {
     platform/backups/daemon/saved-images/image-archive image/image-index runtime/rootfs/standard-files worker/pressure/probe-disk
     platform/backups/worker/restore-snapshot platform/storage/worker/manifest/manifest-thread`,
   "they write drafts or trees, which are synced before they count": `
-    builder/cache/cache-mounts builder/files/copy-source builder/run/step-folder cli/relay/local-files
-    cli/volumes/fetch-path image/downloads/partial-blob image/content-store image/layers/blocking-files
+    builder/cache/cache-mounts builder/files/copy-source builder/run/step-folder cli/volume/local-files
+    cli/volume/fetch-path image/downloads/partial-blob image/content-store image/layers/blocking-files
     image/layers/entry-files image/layer-store image/layers/outline-file image/layers/outlines
     worker/containers/archive-write platform/storage/worker/project-files/entry-files
     platform/storage/worker/project-files/staged-entries platform/storage/worker/managed/copy-into-mount platform/storage/worker/managed/tmpfs-files

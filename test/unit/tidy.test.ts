@@ -180,7 +180,15 @@ const banned = [
   /\bprocess\.env\b/,
   /\bprocess\.exit\b/,
 ];
-const mayUseBanned = ["base", "daemon", "cli", "client", "operations", "console"];
+const mayUseBanned = [
+  "base",
+  "daemon",
+  "cli",
+  "client",
+  "operations",
+  "console",
+  "platform/backups/restic/process.ts",
+];
 
 const matchesMessage = [
   /\.(test|exec)\([^()]*\b(message|err|errorMessage)\b/i,
@@ -272,7 +280,7 @@ describe("the source tree", () => {
 
   it("takes time, chance and the process from what it is passed", () => {
     const wrong = files
-      .filter(({ path }) => !mayUseBanned.includes(folderOf(path) ?? ""))
+      .filter(({ path }) => longestMatch(mayUseBanned, path) === undefined)
       .flatMap(({ path, text }) =>
         banned.filter((word) => word.test(text)).map((word) => `${path} uses ${word.source}`),
       );

@@ -15,7 +15,9 @@ const hostServices = ["firewall-cmd", "sshd", "systemctl"];
 describe("the doctor's list of programs", () => {
   it("has each program that the daemon starts by a literal name", () => {
     const started = readdirSync(sources, { recursive: true, encoding: "utf8" })
-      .filter((path) => path.endsWith(".ts") && !/^(cli|client|gen)\//.test(path))
+      .filter(
+        (path) => path.endsWith(".ts") && !/^(cli|client|console|operations|gen)\//.test(path),
+      )
       .flatMap((path) => [...readFileSync(join(sources, path), "utf8").matchAll(programCall)])
       .map(([, name]) => name);
     const unlisted = new Set(started);

@@ -8,7 +8,7 @@ import { aService, aServiceSpec, aTaskSpec } from "../../../../support/fakes/bui
 import { createBareStore } from "../../../../support/fakes/memory-proposer.ts";
 import { aHost, down } from "../../../../support/fakes/states.ts";
 import { having, table } from "../../../../support/tables.ts";
-import { ago, exit1, nowMs, task } from "../../problems/manager/detect/tasks.ts";
+import { ago, exit1, nowMs, task } from "../../problems/manager/detection/tasks.ts";
 
 type Given = [service: ServiceInput, runs: RunInput[], tasks: Task[]];
 

@@ -18,7 +18,7 @@ import type { StoreEvent } from "../../../../../src/store/objects.ts";
 import { aCluster, aService, aServiceSpec } from "../../../../support/fakes/builders.ts";
 import { aNamedService, down, type State, stateWith } from "../../../../support/fakes/states.ts";
 import { type Parts, partOf, table } from "../../../../support/tables.ts";
-import { nowMs, task } from "../../problems/manager/detect/tasks.ts";
+import { nowMs, task } from "../../problems/manager/detection/tasks.ts";
 import { made, node } from "./nodes.ts";
 
 const id = `sha256:${"a".repeat(64)}`;

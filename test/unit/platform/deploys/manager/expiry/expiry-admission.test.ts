@@ -18,7 +18,7 @@ import {
   stateWith,
 } from "../../../../../support/fakes/states.ts";
 import { accepted, having, refused, table } from "../../../../../support/tables.ts";
-import { ago, nowMs } from "../../../problems/manager/detect/tasks.ts";
+import { ago, nowMs } from "../../../problems/manager/detection/tasks.ts";
 import { aRelease, aRequest, ofStack } from "../releases/shop-releases.ts";
 
 const { labels } = ofStack("").annotations;

@@ -14,7 +14,7 @@ import {
   stateWith,
 } from "../../../../../support/fakes/states.ts";
 import { accepted, having, refused, table } from "../../../../../support/tables.ts";
-import { ago, nowMs } from "../../../problems/manager/detect/tasks.ts";
+import { ago, nowMs } from "../../../problems/manager/detection/tasks.ts";
 import { aRelease, aRequest, aStep, deployed, ofStack } from "./shop-releases.ts";
 
 const [web, db] = [aNamedService("shop_web"), aNamedService("shop_db")];

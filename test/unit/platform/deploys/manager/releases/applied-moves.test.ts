@@ -11,7 +11,7 @@ import {
   stateWith,
 } from "../../../../../support/fakes/states.ts";
 import { having, refused, table } from "../../../../../support/tables.ts";
-import { ago, nowMs } from "../../../problems/manager/detect/tasks.ts";
+import { ago, nowMs } from "../../../problems/manager/detection/tasks.ts";
 import { aRelease, aStep, firstStep, ofStack } from "./shop-releases.ts";
 
 const [web, db] = [aNamedService("web"), aNamedService("db", { task: aTaskSpecMounting("data") })];

@@ -17,7 +17,7 @@ import {
   stateWith,
 } from "../../../../../support/fakes/states.ts";
 import { having, table } from "../../../../../support/tables.ts";
-import { ago, exit1, nowMs, task } from "../../../problems/manager/detect/tasks.ts";
+import { ago, exit1, nowMs, task } from "../../../problems/manager/detection/tasks.ts";
 import { aRelease, aStep, firstStep } from "./shop-releases.ts";
 
 const web = aService();

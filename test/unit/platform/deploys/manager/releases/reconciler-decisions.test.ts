@@ -13,7 +13,7 @@ import {
   stateWith,
 } from "../../../../../support/fakes/states.ts";
 import { having, type Parts, partOf, table } from "../../../../../support/tables.ts";
-import { nowMs } from "../../../problems/manager/detect/tasks.ts";
+import { nowMs } from "../../../problems/manager/detection/tasks.ts";
 import { aRelease, aStep, deployed, ofStack } from "./shop-releases.ts";
 
 const web = aNamedService("shop_web");

@@ -22,7 +22,7 @@ import {
   stateWith,
 } from "../../../../../support/fakes/states.ts";
 import { having, table } from "../../../../../support/tables.ts";
-import { ago, nowMs, task } from "../../../problems/manager/detect/tasks.ts";
+import { ago, nowMs, task } from "../../../problems/manager/detection/tasks.ts";
 import { aRelease, aStep, deployed, firstStep } from "./shop-releases.ts";
 
 const two = { replicated: { replicas: 2 } };

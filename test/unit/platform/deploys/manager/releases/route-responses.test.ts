@@ -9,7 +9,7 @@ import type { RouteResponses } from "../../../../../../src/platform/sites/manage
 import { aTask } from "../../../../../support/fakes/builders.ts";
 import { aNamedService, aRoutedService, stateWith } from "../../../../../support/fakes/states.ts";
 import { having, partOf, table } from "../../../../../support/tables.ts";
-import { nowMs } from "../../../problems/manager/detect/tasks.ts";
+import { nowMs } from "../../../problems/manager/detection/tasks.ts";
 import { aRelease, aStep } from "./shop-releases.ts";
 
 const site = aRoutedService("site", "a.test:80");

@@ -13,7 +13,7 @@ import {
   stateWith,
 } from "../../../../../support/fakes/states.ts";
 import { table } from "../../../../../support/tables.ts";
-import { nowMs, task } from "../../../problems/manager/detect/tasks.ts";
+import { nowMs, task } from "../../../problems/manager/detection/tasks.ts";
 import { aRelease, aStep, deployed, firstStep } from "./shop-releases.ts";
 
 const spec = aTaskSpecMounting("data");

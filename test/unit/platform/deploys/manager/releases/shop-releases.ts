@@ -9,7 +9,7 @@ import type { ReleaseStep, ReleaseStepInput } from "../../../../../../src/gen/sk
 import type { Service } from "../../../../../../src/gen/skep/Service.ts";
 import { messageCodec } from "../../../../../../src/rpc/load-proto.ts";
 import { completeObject } from "../../../../../../src/store/object-codecs.ts";
-import { ago } from "../../../problems/manager/detect/tasks.ts";
+import { ago } from "../../../problems/manager/detection/tasks.ts";
 
 const requests = messageCodec<CreateReleaseRequestInput, CreateReleaseRequest>(
   "CreateReleaseRequest",

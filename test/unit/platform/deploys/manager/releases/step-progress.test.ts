@@ -9,7 +9,7 @@ import { nextRoutePollMs } from "../../../../../../src/platform/deploys/manager/
 import { aNode, aTask } from "../../../../../support/fakes/builders.ts";
 import { aNamedService, stateWith } from "../../../../../support/fakes/states.ts";
 import { having, partOf, table } from "../../../../../support/tables.ts";
-import { ago, nowMs } from "../../../problems/manager/detect/tasks.ts";
+import { ago, nowMs } from "../../../problems/manager/detection/tasks.ts";
 import { aRelease, aRequest, aStep } from "./shop-releases.ts";
 
 const [web, db] = [aNamedService("shop_web"), aNamedService("shop_db")];

@@ -16,7 +16,7 @@ import type { Probe } from "../../../../../../src/platform/sites/manager/traffic
 import { aNode, aService, aServiceSpec, aTask } from "../../../../../support/fakes/builders.ts";
 import { aRoutedService, stateWith } from "../../../../../support/fakes/states.ts";
 import { having, partOf, table } from "../../../../../support/tables.ts";
-import { ago, nowMs, task } from "../../../problems/manager/detect/tasks.ts";
+import { ago, nowMs, task } from "../../../problems/manager/detection/tasks.ts";
 import { aRelease, aStep } from "./shop-releases.ts";
 
 const web = aService();

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { queryPrometheus } from "../../../../../../src/platform/monitoring/manager/autoscaler/prometheus-query.ts";
 import { FakeClock } from "../../../../../support/fakes/fake-clock.ts";
-import { withAnswer } from "../../../problems/manager/detect/fixed-answer.ts";
+import { withAnswer } from "../../../problems/manager/detection/fixed-answer.ts";
 
 describe("the result of a query to Prometheus", () => {
   const call = { clock: new FakeClock(), timeoutMs: 1_000, signal: new AbortController().signal };

@@ -47,7 +47,7 @@ import {
 } from "../../../../../support/fakes/states.ts";
 import { aUsage } from "../../../../../support/fakes/usage.ts";
 import { having, partOf, table } from "../../../../../support/tables.ts";
-import { ago, exit1, nowMs, task } from "../../../problems/manager/detect/tasks.ts";
+import { ago, exit1, nowMs, task } from "../../../problems/manager/detection/tasks.ts";
 
 const limited = (slot: number, limits: ResourcesInput) =>
   aTask({ id: `task${slot}`, slot, spec: { resources: { limits } } });

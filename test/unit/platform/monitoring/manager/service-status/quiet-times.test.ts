@@ -11,7 +11,7 @@ import { serviceStalledSinceMs } from "../../../../../../src/platform/monitoring
 import { aService, aServiceSpec, aTask, aTaskSpec } from "../../../../../support/fakes/builders.ts";
 import { aHost, down, stateWith } from "../../../../../support/fakes/states.ts";
 import { having, partOf, table } from "../../../../../support/tables.ts";
-import { ago, nowMs, task } from "../../../problems/manager/detect/tasks.ts";
+import { ago, nowMs, task } from "../../../problems/manager/detection/tasks.ts";
 
 const web = aService({ meta: {} });
 const never = Number.POSITIVE_INFINITY;

@@ -5,7 +5,7 @@ import { evaluateService } from "../../../../../../src/platform/monitoring/manag
 import { aNode, aService, aServiceSpec, aTask } from "../../../../../support/fakes/builders.ts";
 import { aNamedService, type State, stateWith } from "../../../../../support/fakes/states.ts";
 import { having, table } from "../../../../../support/tables.ts";
-import { ago, nowMs, task } from "../../../problems/manager/detect/tasks.ts";
+import { ago, nowMs, task } from "../../../problems/manager/detection/tasks.ts";
 
 const jobSince = (seconds: number, labels = {}, status = {}) =>
   aService({

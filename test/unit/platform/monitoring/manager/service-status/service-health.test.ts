@@ -24,7 +24,7 @@ import {
 import { FakeClock } from "../../../../../support/fakes/fake-clock.ts";
 import { createMemoryStore } from "../../../../../support/fakes/memory-proposer.ts";
 import { VolumeCluster, withVolumes } from "../../../../../support/volumes/volume-cluster.ts";
-import { exit1, nowMs, task } from "../../../problems/manager/detect/tasks.ts";
+import { exit1, nowMs, task } from "../../../problems/manager/detection/tasks.ts";
 
 const sinceMs = nowMs - 900_000;
 const hour = { seconds: 3600 };

@@ -31,7 +31,7 @@ import {
   stateWithData,
 } from "../../../../../support/fakes/states.ts";
 import { having, partOf, table } from "../../../../../support/tables.ts";
-import { ago, nowMs, task } from "../../../problems/manager/detect/tasks.ts";
+import { ago, nowMs, task } from "../../../problems/manager/detection/tasks.ts";
 
 const viewOf = (service: Service, tasks: Task[], given: State = {}) =>
   stateWithData({ service: [service], task: tasks, volume: [], ...given });

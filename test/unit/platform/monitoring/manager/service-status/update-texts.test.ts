@@ -8,7 +8,7 @@ import {
 import { aService } from "../../../../../support/fakes/builders.ts";
 import { stateWith } from "../../../../../support/fakes/states.ts";
 import { type Parts, partOf, table } from "../../../../../support/tables.ts";
-import { ago, task } from "../../../problems/manager/detect/tasks.ts";
+import { ago, task } from "../../../problems/manager/detection/tasks.ts";
 
 const record = (taskId: string, seconds: number) => ({
   taskId,

@@ -14,7 +14,7 @@ import {
   createMemoryStore,
   type MemoryStore,
 } from "../../../../../support/fakes/memory-proposer.ts";
-import { exit1, task } from "../../../problems/manager/detect/tasks.ts";
+import { exit1, task } from "../../../problems/manager/detection/tasks.ts";
 
 describe("the records of failures", () => {
   type Given = (readonly [seconds: number, cause: string])[];

@@ -6,7 +6,7 @@ import {
 } from "../../../../../../src/platform/problems/manager/alerts/post-message.ts";
 import { FakeClock } from "../../../../../support/fakes/fake-clock.ts";
 import { partOf } from "../../../../../support/tables.ts";
-import { withAnswer } from "../detect/fixed-answer.ts";
+import { withAnswer } from "../detection/fixed-answer.ts";
 
 describe("the advice after a receiver's refusal", () => {
   const deps = { clock: new FakeClock() };

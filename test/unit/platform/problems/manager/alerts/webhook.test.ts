@@ -16,7 +16,7 @@ import { ControlDaemon } from "../../../../../support/cluster/control-daemon.ts"
 import { aNode, aService, aServiceSpec } from "../../../../../support/fakes/builders.ts";
 import { seededRandom } from "../../../../../support/seeded-random.ts";
 import { GuardedApi } from "../../../../rest/access/guarded-api.ts";
-import { ago, task } from "../detect/tasks.ts";
+import { ago, task } from "../detection/tasks.ts";
 
 describe("the request to a webhook", () => {
   const problem = (text: string) => problemOf(swarmSubject, "quorum", text);

@@ -7,7 +7,7 @@ import { completeObject } from "../../../../../../src/store/object-codecs.ts";
 import { aService } from "../../../../../support/fakes/builders.ts";
 import { aHost, stateWith } from "../../../../../support/fakes/states.ts";
 import { having, table } from "../../../../../support/tables.ts";
-import { ago, exit1, nowMs } from "../detect/tasks.ts";
+import { ago, exit1, nowMs } from "../detection/tasks.ts";
 
 const open = { id: "a", createdAt: ago(30), iteration: {}, tasks: [{ id: "t", nodeId: "node1" }] };
 const succeeded: RunInput = { ...open, outcome: "RUN_SUCCEEDED", endedAt: ago(0) };

@@ -20,7 +20,7 @@ import {
 } from "../../../../../support/fakes/states.ts";
 import { having, table } from "../../../../../support/tables.ts";
 import { made, node, pulled } from "../../../images/manager/nodes.ts";
-import { ago, nowMs } from "../detect/tasks.ts";
+import { ago, nowMs } from "../detection/tasks.ts";
 import { resultOf } from "./result-of.ts";
 
 const holder = aHolder(1);

@@ -7,7 +7,7 @@ import { siteExpiries } from "../../../../../../src/platform/problems/manager/ri
 import { aCluster } from "../../../../../support/fakes/builders.ts";
 import { aHost, aNamedService, down, stateWith } from "../../../../../support/fakes/states.ts";
 import { having, table } from "../../../../../support/tables.ts";
-import { ago, nowMs } from "../detect/tasks.ts";
+import { ago, nowMs } from "../detection/tasks.ts";
 
 const ip = "10.77.0.100";
 const edge = { spec: { annotations: { labels: { edge: "true" } } } };

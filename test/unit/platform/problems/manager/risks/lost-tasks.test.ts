@@ -28,7 +28,7 @@ import {
   stateWith,
 } from "../../../../../support/fakes/states.ts";
 import { having, partOf, table } from "../../../../../support/tables.ts";
-import { nowMs } from "../detect/tasks.ts";
+import { nowMs } from "../detection/tasks.ts";
 import { resultOf } from "./result-of.ts";
 
 const [lost, spare] = [aHolder(1), aHolder(2, [])];

@@ -7,7 +7,7 @@ import { checkNotServed } from "../../../../../../src/platform/sites/manager/cer
 import { dayMs, OutsideCa } from "../../../../../support/certificates/site-certificates.ts";
 import { aRoutedService, stateWith } from "../../../../../support/fakes/states.ts";
 import { accepted, having, partOf, refused, table } from "../../../../../support/tables.ts";
-import { ago, nowMs } from "../../../problems/manager/detect/tasks.ts";
+import { ago, nowMs } from "../../../problems/manager/detection/tasks.ts";
 
 const ca = new OutsideCa();
 const inUse = refused(/in use as the certificate of a.test/);

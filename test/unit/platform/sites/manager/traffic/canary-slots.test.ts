@@ -6,7 +6,7 @@ import type { Second } from "../../../../../../src/platform/sites/manager/traffi
 import { aTask } from "../../../../../support/fakes/builders.ts";
 import { aNamedService } from "../../../../../support/fakes/states.ts";
 import { having, partOf, table } from "../../../../../support/tables.ts";
-import { ago, nowMs, task } from "../../../problems/manager/detect/tasks.ts";
+import { ago, nowMs, task } from "../../../problems/manager/detection/tasks.ts";
 
 const labels = { "skep.routes": "a.test:80", "skep.update-canary": "10%" };
 const old = aTask({ id: "old", specVersion: { index: 0 } });

@@ -1,9 +1,9 @@
-import type { CheckoutFacts } from "../../../../../../src/gen/skep/CheckoutFacts.ts";
-import { withComposePathsOf } from "../../../../../../src/platform/deploys/manager/releases/compose-paths.ts";
-import { commitFindings } from "../../../../../../src/platform/guard/manager/commit-findings.ts";
-import { droppedFileFindings } from "../../../../../../src/platform/guard/manager/dropped-files.ts";
-import { completeObject } from "../../../../../../src/store/object-codecs.ts";
-import { partOf, table } from "../../../../../support/tables.ts";
+import type { CheckoutFacts } from "../../../../../src/gen/skep/CheckoutFacts.ts";
+import { withComposePathsOf } from "../../../../../src/platform/deploys/manager/releases/compose-paths.ts";
+import { commitFindings } from "../../../../../src/platform/guard/manager/commit-findings.ts";
+import { droppedFileFindings } from "../../../../../src/platform/guard/manager/dropped-files.ts";
+import { completeObject } from "../../../../../src/store/object-codecs.ts";
+import { partOf, table } from "../../../../support/tables.ts";
 
 interface Deploy extends Partial<CheckoutFacts> {
   /** Each letter is a commit. The first is the head, and the others are its recorded ancestors. */

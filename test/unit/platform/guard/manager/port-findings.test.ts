@@ -1,11 +1,11 @@
-import type { HostAddresses } from "../../../../../../src/gen/skep/HostAddresses.ts";
-import type { PortConfigInput } from "../../../../../../src/gen/skep/PortConfig.ts";
-import { compareStates } from "../../../../../../src/platform/guard/manager/compare-states.ts";
-import { guardedState } from "../../../../../../src/platform/guard/manager/guarded-state.ts";
-import { databasePortProblems } from "../../../../../../src/platform/problems/manager/detection/port-problems.ts";
-import { aTaskSpec } from "../../../../../support/fakes/builders.ts";
-import { aHost, aNamedService, stateWith } from "../../../../../support/fakes/states.ts";
-import { having, table } from "../../../../../support/tables.ts";
+import type { HostAddresses } from "../../../../../src/gen/skep/HostAddresses.ts";
+import type { PortConfigInput } from "../../../../../src/gen/skep/PortConfig.ts";
+import { compareStates } from "../../../../../src/platform/guard/manager/compare-states.ts";
+import { guardedState } from "../../../../../src/platform/guard/manager/guarded-state.ts";
+import { databasePortProblems } from "../../../../../src/platform/problems/manager/detection/port-problems.ts";
+import { aTaskSpec } from "../../../../support/fakes/builders.ts";
+import { aHost, aNamedService, stateWith } from "../../../../support/fakes/states.ts";
+import { having, table } from "../../../../support/tables.ts";
 
 interface Given {
   readonly port?: PortConfigInput;

@@ -1,6 +1,6 @@
-import { parseRoutes } from "../../../../../../src/api/syntax/routes/route-text.ts";
-import { siteFindings } from "../../../../../../src/platform/guard/manager/site-findings.ts";
-import { table } from "../../../../../support/tables.ts";
+import { parseRoutes } from "../../../../../src/api/syntax/routes/route-text.ts";
+import { siteFindings } from "../../../../../src/platform/guard/manager/site-findings.ts";
+import { table } from "../../../../support/tables.ts";
 
 const service =
   (name: string) =>

@@ -1,5 +1,5 @@
-import { adminFindings } from "../../../../../../src/platform/guard/manager/admin-findings.ts";
-import { table } from "../../../../../support/tables.ts";
+import { adminFindings } from "../../../../../src/platform/guard/manager/admin-findings.ts";
+import { table } from "../../../../support/tables.ts";
 
 const ann = { name: "ann", rights: ["admin"], keys: [{ key: "k", comment: "", fingerprint: "f" }] };
 const bob = { ...ann, name: "bob" };

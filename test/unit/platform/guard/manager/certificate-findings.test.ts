@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import { certificateDefectProblems } from "../../../../../../src/platform/problems/manager/detection/certificate-defects.ts";
-import { CertificateLeader } from "../../../../../support/certificates/certificate-leader.ts";
-import { dayMs } from "../../../../../support/certificates/site-certificates.ts";
+import { certificateDefectProblems } from "../../../../../src/platform/problems/manager/detection/certificate-defects.ts";
+import { CertificateLeader } from "../../../../support/certificates/certificate-leader.ts";
+import { dayMs } from "../../../../support/certificates/site-certificates.ts";
 import {
   aCertificateFile,
   anAuthority,
   type ChainOptions,
-} from "../../../../../support/certificates/test-chains.ts";
-import { asyncTable } from "../../../../../support/tables.ts";
+} from "../../../../support/certificates/test-chains.ts";
+import { asyncTable } from "../../../../support/tables.ts";
 
 type Version = ChainOptions & {
   readonly names?: string[];

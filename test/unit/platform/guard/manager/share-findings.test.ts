@@ -1,11 +1,11 @@
-import { stackLabel } from "../../../../../../src/api/syntax/stack-label.ts";
+import { stackLabel } from "../../../../../src/api/syntax/stack-label.ts";
 import {
   previewUsesOf,
   shareFindings,
-} from "../../../../../../src/platform/guard/manager/share-findings.ts";
-import { aService, aServiceSpec } from "../../../../../support/fakes/builders.ts";
-import { stateWith } from "../../../../../support/fakes/states.ts";
-import { table } from "../../../../../support/tables.ts";
+} from "../../../../../src/platform/guard/manager/share-findings.ts";
+import { aService, aServiceSpec } from "../../../../support/fakes/builders.ts";
+import { stateWith } from "../../../../support/fakes/states.ts";
+import { table } from "../../../../support/tables.ts";
 
 function mounting(stack: string, mount: string) {
   const [source = "", mode] = mount.split(":");
