@@ -88,5 +88,3 @@ function stepLines(service: ReleaseServiceJson, names: NetworkNames, isFull: boo
       return [`~ service ${Name}`, ...fields, ...(service.KeepsTasks ? [noReplacementLine] : [])];
   }
 }
-
-}
