@@ -4,11 +4,20 @@ import { newId } from "../../../base/ids.ts";
 import type { Random } from "../../../base/random.ts";
 import type { VolumeFreezer } from "../../../runtime/freezer/volume-freezer.ts";
 import type { Copies } from "../../../worker/volumes/copies/copies.ts";
+import { seriesOf } from "../model/backup-series.ts";
+import { hasUnknownPredecessor, unreadablePlaceholder } from "../model/holds.ts";
 import { stagingTag } from "../model/snapshot-tags.ts";
 import type { Snapshot } from "../restic/output.ts";
-import type { BackupMember, Marker, StagedMember, UploadedMember } from "./backup-job.ts";
+import type { Restic } from "../restic/restic.ts";
+import { listSnapshots } from "../restic/snapshot-cache.ts";
+import type {
+  BackupJob,
+  BackupMember,
+  Marker,
+  StagedMember,
+  UploadedMember,
+} from "./backup-job.ts";
 import { eraseBaseline } from "./baseline.ts";
-import { listEarlierSnapshots } from "./earlier-snapshots.ts";
 import { createPointInTimeCopy } from "./point-in-time-copy.ts";
 import { type Preparation, prepareCopies, type SurveyedMember } from "./prepare-copies.ts";
 import { FullBackupNeeded, removeScratch } from "./scratch.ts";
@@ -133,4 +142,24 @@ function dataPathOf({ volume, command }: BackupMember, { copies }: AttemptDeps):
   if (copy?.id === command().copyId) return copy.dataPath;
   const text = `the data of volume ${volume.id} was replaced or removed meanwhile`;
   throw new ClusterError("ABORTED", text);
+}
+
+/**
+ * Lists at least the last backup of each volume in the job, which carries the volume's highest sequence number and all
+ * its retention holds. `latestIds` are the snapshots of those backups, or empty unless all of them are known.
+ * Unreadable snapshots do not stop a backup: the list then has a placeholder for them.
+ */
+async function listEarlierSnapshots(
+  { access, signal }: BackupJob,
+  latestIds: readonly string[],
+  restic: Restic,
+): Promise<Snapshot[]> {
+  if (latestIds.length > 0) {
+    const found = await restic.snapshots(access, [], { signal }, latestIds);
+    if (found.length === latestIds.length && !found.some(hasUnknownPredecessor)) return found;
+  }
+  const { readable, unreadableIds } = await listSnapshots(restic, access, { signal });
+  const allVolumes = "";
+  const earlier = seriesOf(readable, allVolumes);
+  return unreadableIds.length === 0 ? earlier : [unreadablePlaceholder(access.host), ...earlier];
 }

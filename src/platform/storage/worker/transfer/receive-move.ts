@@ -1,17 +1,25 @@
 import { withDeadline } from "../../../../base/async/deadline.ts";
 import { type Clock, sleep } from "../../../../base/clock.ts";
+import { ClusterError } from "../../../../base/errors.ts";
 import { syncFileSystemOf } from "../../../../base/kernel/sync-file-system.ts";
 import type { Logger } from "../../../../base/log.ts";
 import type { Random } from "../../../../base/random.ts";
 import type { DescribeCopyResponse } from "../../../../gen/skep/DescribeCopyResponse.ts";
 import type { ChannelPool } from "../../../../rpc/channel-pool.ts";
 import type { TaskImages } from "../../../images/worker/task-images.ts";
+import { compareManifests } from "../manifest/compare-manifests.ts";
+import { manifestOf } from "../manifest/manifest-thread.ts";
 import { repeatLivePass } from "../rsync/live-passes.ts";
 import { runPass } from "../rsync/pass.ts";
 import type { IncomingCopy } from "./incoming-copy.ts";
-import { describeRemote, remoteSender, sourceOf } from "./remote-sender.ts";
+import {
+  describeRemote,
+  type RemoteSenderDeps,
+  remoteManifest,
+  remoteSender,
+  sourceOf,
+} from "./remote-sender.ts";
 import { retryWithinStage } from "./stage-retries.ts";
-import { verifyMove } from "./verify-move.ts";
 
 /** The delay between rsync passes while the move waits for another volume or for a job. */
 const passIntervalMs = 15_000;
@@ -94,4 +102,19 @@ export async function obtainImages(
       taskImages.obtain(reference, registryAuth, signal),
     );
   }
+}
+
+/** Compares the metadata of the finished copy with the source's. Throws DATA_LOSS if they differ. */
+async function verifyMove(
+  { command, receive, folder, workFolder, signal }: IncomingCopy,
+  deps: RemoteSenderDeps,
+): Promise<void> {
+  const difference = await compareManifests({
+    original: remoteManifest(sourceOf(command, receive), deps, signal),
+    copy: manifestOf(folder, signal),
+    workFolder,
+    signal,
+  });
+  if (difference !== undefined)
+    throw new ClusterError("DATA_LOSS", `the copy differs from the source: ${difference}`);
 }
