@@ -31,12 +31,8 @@ export interface StackPreviewJson {
   };
 }
 
-/** The response of POST /console/release/rollback. */
+/** The response to a confirmed POST /console/release/rollback. */
 export interface RollbackJson {
-  /** The number of the release that the rollback creates, or would create. */
+  /** The release that the rollback has created, or the current one if nothing changes. */
   readonly number: number;
-  readonly diff: string;
-  readonly warnings: readonly string[];
-  /** The findings whose names the confirming request must list in `accept`, separated by commas. */
-  readonly questions?: readonly GuardFindingJson[];
 }

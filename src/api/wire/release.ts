@@ -257,6 +257,8 @@ export interface ReleaseCreatedJson {
   readonly KeptFiles?: readonly KeptFileJson[];
   /** In a rollback: a database keeps its image, although the earlier release had another one. */
   readonly SkipsDowngrade?: boolean;
+  /** The names of the services for which `SkipsDowngrade` holds. */
+  readonly KeptImages?: readonly string[];
   /** In the dry run of a rollback: the files and variables that it would record. */
   readonly Inputs?: InputsJson;
   /** In the dry run of a rollback: the files and variables of the earlier release. */

@@ -1,6 +1,5 @@
 import { accepts, findingName } from "../../api/syntax/findings.ts";
 import type { ManualChangeJson, ReleaseCreatedJson, ReleaseJson } from "../../api/wire/release.ts";
-import { choose, mayAsk } from "../../cli/input/confirm.ts";
 import { withFieldsOf } from "../../project/undo-checks/copy-fields.ts";
 import { flagsText } from "../../project/undo-checks/finding.ts";
 import {
@@ -8,8 +7,10 @@ import {
   undoneChanges,
   undoneText,
 } from "../../project/undo-checks/manual-changes.ts";
-import { chooseAction } from "../guard/choose-action.ts";
+import { chooseAction, type GuardAction, mayAsk } from "../guard/choose-action.ts";
 import { fetchOnUndoSetting, onUndoSettingOf } from "../guard/deployed-setting.ts";
+import { GuardRefusal } from "../guard/review-findings.ts";
+import { type Message, warning } from "../session.ts";
 import type { RollbackPlan, RollbackRun } from "./rollback-run.ts";
 import { dryRunRollback, withNetworkNames } from "./rollback-run.ts";
 
@@ -23,55 +24,62 @@ export async function guardRollback(
 ): Promise<RollbackPlan> {
   const { session, flags } = run;
   const plan = flags.keepChanges ? await replanToPreserve(run, initialPlan) : initialPlan;
-  const losses = lossesOf(run.releases, plan.dryRun);
-  const lines = losses.map(lossText);
-  const names = losses
-    .map(({ Name }) => findingName("undo", Name))
-    .filter((name) => !flags.accept?.some((answer) => accepts(answer, name)));
-  if (names.length === 0) {
-    for (const line of lines) session.warn(line);
-    return plan;
+  const findings = lossesOf(run.releases, plan.dryRun).map((loss) => ({
+    Kind: "undo",
+    Name: findingName("undo", loss.Name),
+    Stack: run.stack,
+    Text: `this rollback ${undoneText(loss)}`,
+    Advice: "",
+  }));
+  const open = findings.filter(
+    ({ Name }) => !flags.accept?.some((answer) => accepts(answer, Name)),
+  );
+  const action = open.length === 0 ? "warn" : await chooseUndoAction(run, plan);
+  const messages: Message[] = findings.map((finding) => ({
+    ...warning(finding.Text),
+    findings: [finding],
+    needsAnswer: action === "refuse" && open.includes(finding),
+  }));
+  if (action === "refuse") {
+    const names = [...new Set(open.map(({ Name }) => Name))];
+    const advice = `to keep that, add \`--keep-changes\`; to undo it, add ${flagsText("--accept", names)}`;
+    if (!flags.dryRun) throw new GuardRefusal(messages, "nothing was rolled back", advice);
+    messages.push({
+      ...warning(`the rollback would be refused for that; ${advice}`),
+      needsAnswer: true,
+    });
   }
-  const advice = `to keep that, add \`--keep-changes\`; to undo it, add ${flagsText("--accept", [...new Set(names)])}`;
-  const canAsk = mayAsk(flags) && !flags.dryRun;
+  for (const message of messages) session.emit(message);
+  if (action !== "ask") return plan;
+  const question = "Keep these changes, or undo them too? [keep/undo]";
+  if ((await session.choose?.(question, ["keep", "undo"])) === "undo") return plan;
+  return await guardRollback({ ...run, flags: { ...flags, keepChanges: true } }, plan);
+}
+
+async function chooseUndoAction(run: RollbackRun, plan: RollbackPlan): Promise<GuardAction> {
+  const { session, flags } = run;
+  const canAsk = mayAsk(session, flags) && session.choose !== undefined && !flags.dryRun;
   const setting =
     (await fetchOnUndoSetting(session, run.stack, run.releases)) ??
     onUndoSettingOf(plan.dryRun.Release);
   // The prompt offers to keep the changes, so it takes the place of a refusal.
   const asksInstead = canAsk && setting !== "warn";
-  const action = chooseAction({
+  return chooseAction({
     flags,
     setting: asksInstead ? "ask" : setting,
     canAsk,
     effect: "notice",
   });
-  if (action === "refuse" && !flags.dryRun)
-    throw new Error([...lines, `nothing was rolled back; ${advice}`].join("\n"));
-  for (const line of lines) session.warn(line);
-  if (action !== "ask") {
-    if (action === "refuse") session.warn(`the rollback would be refused for that; ${advice}`);
-    return plan;
-  }
-  const answer = await choose("Keep these changes, or undo them too? [keep/undo]", [
-    "keep",
-    "undo",
-  ]);
-  if (answer === "undo") return plan;
-  return await guardRollback({ ...run, flags: { ...flags, keepChanges: true } }, plan);
 }
 
 /** The manual changes that the dry run of a rollback would undo. `releases` are sorted newest first. */
-export function lossesOf(
+function lossesOf(
   releases: readonly ReleaseJson[],
   { Release, Unchanged }: ReleaseCreatedJson,
 ): ManualChangeJson[] {
   // The leader keeps secrets, unless the user has asked for the earlier ones.
   const changes = manualChangesSinceDeploy(releases).filter(({ Kind }) => Kind !== "secret");
   return Unchanged ? [] : undoneChanges(changes, Release);
-}
-
-export function lossText(change: ManualChangeJson): string {
-  return `this rollback ${undoneText(change)}`;
 }
 
 async function replanToPreserve(run: RollbackRun, plan: RollbackPlan): Promise<RollbackPlan> {

@@ -2,6 +2,7 @@ import type { ReleaseJson } from "../../api/wire/release.ts";
 import { fewNames } from "../../base/lists.ts";
 import { manualChangesSinceDeploy } from "../../project/undo-checks/manual-changes.ts";
 import { changesText } from "../releases/release-texts.ts";
+import { warning } from "../session.ts";
 import { guardRollback } from "./guard-rollback.ts";
 import type { RollbackPlan, RollbackRun } from "./rollback-run.ts";
 import { dryRunRollback } from "./rollback-run.ts";
@@ -11,27 +12,31 @@ import { renderTodaysValues } from "./todays-values.ts";
  * Chooses the target release and which current settings to preserve. Without `--to`, skips releases that would change
  * nothing. If none is left, the plan only records the rollback. Throws if the guard refuses.
  */
-export async function planRollback(run: RollbackRun, to: number): Promise<RollbackPlan> {
+export async function planRollback(run: RollbackRun): Promise<RollbackPlan> {
   const { session, stack, releases, flags } = run;
-  const first = await planFor(run, to);
+  const first = await planFor(run, flags.to ?? 0);
   for (let candidate = first; ;) {
     const { plan, target, keptServices } = candidate;
     const { Release, Unchanged } = plan.dryRun;
     if (flags.to !== undefined || (!Unchanged && changesText(Release, false) !== "")) return plan;
     const earlier = releaseBefore(releases, { target, keptServices, isUnchanged: Unchanged });
     if (earlier === undefined) break;
-    session.warn(`a rollback to release ${target} would change nothing, so it goes further back`);
+    session.emit(
+      warning(`a rollback to release ${target} would change nothing, so it goes further back`),
+    );
     candidate = await planFor(run, earlier);
   }
-  session.warn(
-    `the services already run what a rollback to release ${first.target} would restore, so none of them changes; to see the releases, run "skep stack history ${stack}"`,
+  session.emit(
+    warning(
+      `the services already run what a rollback to release ${first.target} would restore, so none of them changes; to see the releases, run "skep stack history ${stack}"`,
+    ),
   );
   return first.plan;
 }
 
 interface SkippedRelease {
   readonly target: number;
-  /** Set if the leader kept services with data at their current images. */
+  /** Set if the leader kept services with data at their current images. The previous release does not name them. */
   readonly keptServices?: readonly string[] | undefined;
   /** The rollback would have the content of the current release. */
   readonly isUnchanged?: boolean;
@@ -47,7 +52,7 @@ export function releaseBefore(
 ): number | undefined {
   if (keptServices)
     throw new Error(
-      `the rollback would change nothing, because services with data keep their images: ${fewNames(keptServices)}\nadd --allow-downgrade if the earlier image can read today's files\nif all versions of a service can, deploy it with the label skep.database=false`,
+      `the rollback would change nothing, because services with data keep their images${keptServices.length > 0 ? `: ${fewNames(keptServices)}` : ""}\nadd --allow-downgrade if the earlier image can read today's files\nif all versions of a service can, deploy it with the label skep.database=false`,
     );
   // Releases with `ChangedVariables` come from `skep env`, not from a deploy.
   const undoesDeploy = releases.some(
@@ -71,25 +76,21 @@ async function planFor(run: RollbackRun, to: number) {
     Rollback: { Values, ...(flags.allowDowngrade && { AllowDowngrade: true }) },
   } as const;
   const basePlan = await dryRunRollback(run, to, request);
-  const { Release, SkipsDowngrade } = basePlan.dryRun;
+  const { Release, SkipsDowngrade, KeptImages = [] } = basePlan.dryRun;
   const content =
     values && Values !== "restore" && (await renderTodaysValues(session, stack, to, request));
   const withValues = content ? await dryRunRollback(run, to, { ...request, ...content }) : basePlan;
   const plan = await guardRollback(run, withValues);
-  // The request now pins the databases' current images, so the leader no longer warns about them. Print the first dry
+  // The request now pins the databases' current images, so the leader no longer warns about them. Report the first dry
   // run's warnings.
   if (SkipsDowngrade && !plan.dryRun.SkipsDowngrade)
     for (const text of basePlan.dryRun.Warnings)
-      if (!plan.dryRun.Warnings.includes(text)) session.warn(text);
+      if (!plan.dryRun.Warnings.includes(text)) session.emit(warning(text));
   const targetRelease = releases.find(({ Number: number }) => number === to) ?? Release;
-  // The response names them only in its warnings.
-  const keptServices = Release.Services.map(({ Name }) => Name).filter((name) =>
-    basePlan.dryRun.Warnings.some((text) => text.includes(` ${name} keeps the image `)),
-  );
   return {
     plan,
     // If the target is itself a rollback, use the release whose content it has.
     target: targetRelease.RollbackTo ?? targetRelease.Number,
-    keptServices: SkipsDowngrade ? keptServices : undefined,
+    keptServices: SkipsDowngrade ? KeptImages : undefined,
   };
 }

@@ -5,15 +5,16 @@ import type {
 } from "../../api/wire/release.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import type { StackValuesJson } from "../../api/wire/variables.ts";
-import type { ReleaseFlags } from "../../cli/deploy/release-flags.ts";
-import type { ProjectFlags } from "../../cli/project/open-project.ts";
-import type { Session } from "../../cli/session.ts";
 import { onlyAccepting } from "../guard/guarded-writes.ts";
+import type { ReleaseOptions } from "../releases/submit.ts";
+import type { OperationSession } from "../session.ts";
 import { createRelease } from "../stacks/release-calls.ts";
 
-export interface RollbackFlags extends ReleaseFlags, ProjectFlags {
-  readonly to?: string;
-  readonly cancel?: string;
+export interface RollbackOptions extends ReleaseOptions {
+  /** Defaults to the last successful release before the current one that differs from it. */
+  readonly to?: number | undefined;
+  /** Only undo this release, and only if it is still being deployed. */
+  readonly cancel?: number | undefined;
   readonly restoreValues?: boolean;
   readonly keepVariables?: boolean;
   readonly keepChanges?: boolean;
@@ -22,13 +23,13 @@ export interface RollbackFlags extends ReleaseFlags, ProjectFlags {
 
 /** The context shared by all steps of planning a rollback. */
 export interface RollbackRun {
-  readonly session: Session;
+  readonly session: OperationSession;
   readonly stack: string;
   /** Newest first, without their specs. */
   readonly releases: readonly ReleaseJson[];
   /** The stack's stored variables, if they could be read. */
   readonly values: StackValuesJson | undefined;
-  readonly flags: RollbackFlags;
+  readonly flags: RollbackOptions;
 }
 
 export interface RollbackPlan {

@@ -2,13 +2,13 @@ import type { ReleaseJson, ReleaseRequestJson } from "../../api/wire/release.ts"
 import type { ServiceJson } from "../../api/wire/service.ts";
 import type { InputsJson } from "../../api/wire/variables.ts";
 import { isClusterError } from "../../base/errors.ts";
-import type { Session } from "../../cli/session.ts";
 import { noContext } from "../../project/semantics/draft.ts";
 import { differingNames } from "../../project/variables/changed-inputs.ts";
 import { inputGroups } from "../../project/variables/recorded/input-groups.ts";
 import { pendingVariables } from "../../project/variables/recorded/pending.ts";
 import { buildPart } from "../../project/variables/recorded/replay.ts";
 import { planValues } from "../plan/plan-values.ts";
+import type { OperationSession } from "../session.ts";
 import { createRelease } from "../stacks/release-calls.ts";
 import { withNetworkNames } from "./rollback-run.ts";
 
@@ -17,7 +17,7 @@ import { withNetworkNames } from "./rollback-run.ts";
  * checkout, they hold no specs. The leader then keeps the values in the specs' texts, and asks about any others.
  */
 export async function renderTodaysValues(
-  session: Session,
+  session: OperationSession,
   stack: string,
   to: number,
   request: Partial<ReleaseRequestJson>,

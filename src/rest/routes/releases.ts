@@ -207,6 +207,7 @@ async function create(
     ...(response.dataChanges?.texts.length ? { DataChanges: response.dataChanges.texts } : {}),
     ...keptFilesField(response.keptFiles),
     ...(response.skipsDowngrade && { SkipsDowngrade: true }),
+    ...(response.keptImages && { KeptImages: response.keptImages.services }),
     ...(rollbackInputs && { Inputs: inputsJson(rollbackInputs) }),
     ...(response.earlierInputs && { EarlierInputs: inputsJson(response.earlierInputs) }),
   };

@@ -14,7 +14,7 @@ interface Props<Result> {
   /** A route that uses `previewOrRun`. */
   readonly path: string;
   /** The preview is made again when this changes. */
-  readonly body: { readonly accept?: string; readonly [field: string]: unknown };
+  readonly body: object;
   /** The explanation, and the controls that change `body`. */
   readonly children?: ComponentChildren;
   readonly onDone?: (result: Result) => void;
@@ -26,7 +26,7 @@ export function PreviewDialog<Result>(props: Props<Result>) {
   const { title, label, danger = false, path, body } = props;
   const { value: preview, error } = useConsoleCall<PreviewJson>(path, body);
   const action = async (fields: FormData) => {
-    const accept = `${body.accept ?? ""},${acceptedIn(fields)}`;
+    const accept = acceptedIn(fields);
     const result = await callConsole<Result>(path, { ...body, accept, diff: preview?.diff });
     props.onDone?.(result);
   };

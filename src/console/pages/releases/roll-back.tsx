@@ -3,13 +3,10 @@ import type { RollbackJson } from "../../../api/wire/console-stack.ts";
 import type { ReleaseJson } from "../../../api/wire/release.ts";
 import { callConsole } from "../api/client.ts";
 import { Allowed } from "../components/allowed.tsx";
-import { Answers, acceptedIn } from "../components/answers.tsx";
-import { ConfirmButton, Dialog } from "../components/dialog.tsx";
-import { Diff } from "../components/diff.tsx";
-import { ErrorNotice } from "../components/page.tsx";
+import { ConfirmButton } from "../components/dialog.tsx";
+import { PreviewDialog } from "../components/preview-dialog.tsx";
 import { RestoreValues } from "../components/restore-values.tsx";
 import { navigate } from "../navigation/location.ts";
-import { useConsoleCall } from "../state/use-console-call.ts";
 import { lastSuccessfulRelease } from "./release-state.ts";
 
 interface Props {
@@ -18,10 +15,6 @@ interface Props {
   readonly releases: readonly ReleaseJson[];
   readonly onChange: () => void;
 }
-
-const migrationNote = (
-  <p class="notice busy">Going back does not undo a migration: the data stays as it is.</p>
-);
 
 /** The button that returns to an earlier release or undoes a running one, if either is possible. */
 export function RollbackButton({ release, releases, onChange }: Props) {
@@ -37,7 +30,7 @@ export function RollbackButton({ release, releases, onChange }: Props) {
         action={undo}
       >
         <p>The deploy ends, and the services get their former settings again.</p>
-        {migrationNote}
+        <p class="notice busy">Going back does not undo a migration: the data stays as it is.</p>
       </ConfirmButton>
     );
   }
@@ -61,39 +54,41 @@ interface DialogProps {
   readonly onClose: () => void;
 }
 
+/** The flags of `skep rollback`, besides `--restore-values`. */
+const choiceLabels = {
+  keepChanges: "Keep what was changed by hand since the last deploy.",
+  allowDowngrade: "Also return services with data to their earlier images, which may not read it.",
+  prune: "Also remove the stack's services that no release has created.",
+};
+
 function RollbackDialog({ stack, to, onClose }: DialogProps) {
-  const path = "/console/release/rollback";
-  const [restoreValues, setRestoreValues] = useState(false);
-  // Without `diff`, the endpoint only previews the rollback. Sending the previewed diff back performs it.
-  const { value: preview, error } = useConsoleCall<RollbackJson>(path, {
-    stack,
-    to,
-    restoreValues,
-  });
-  const action = async (fields: FormData) => {
-    const body = { stack, to, restoreValues, diff: preview?.diff, accept: acceptedIn(fields) };
-    const { number } = await callConsole<RollbackJson>(path, body);
-    navigate("releases", stack, String(number));
-  };
+  const [chosen, setChosen] = useState<Readonly<Record<string, boolean>>>({});
+  const choose = (name: string, isOn: boolean) => setChosen({ ...chosen, [name]: isOn });
   return (
-    <Dialog
+    <PreviewDialog<RollbackJson>
       title={`Roll ${stack} back to release ${to}`}
-      {...(preview && { submit: { label: "Roll back", action } })}
+      label="Roll back"
+      path="/console/release/rollback"
+      body={{ stack, to, ...chosen }}
+      onDone={({ number }) => navigate("releases", stack, String(number))}
       onClose={onClose}
     >
-      {error ? (
-        <ErrorNotice error={error} />
-      ) : (
-        <Diff text={preview ? preview.diff || "No setting differs." : "Comparing…"} />
-      )}
-      {preview?.warnings.map((warning) => (
-        <p key={warning} class="notice busy">
-          {warning}
+      <RestoreValues
+        checked={chosen["restoreValues"] ?? false}
+        onChange={(isOn) => choose("restoreValues", isOn)}
+      />
+      {Object.entries(choiceLabels).map(([name, label]) => (
+        <p key={name}>
+          <label>
+            <input
+              type="checkbox"
+              checked={chosen[name] ?? false}
+              onChange={(event) => choose(name, event.currentTarget.checked)}
+            />{" "}
+            {label}
+          </label>
         </p>
       ))}
-      <RestoreValues checked={restoreValues} onChange={setRestoreValues} />
-      <Answers findings={preview?.questions} />
-      {migrationNote}
-    </Dialog>
+    </PreviewDialog>
   );
 }

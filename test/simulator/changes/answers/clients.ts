@@ -1,11 +1,8 @@
 import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
 import type { WebSocket } from "ws";
-import type {
-  RollbackJson,
-  StackDraftJson,
-  StackPreviewJson,
-} from "../../../../src/api/wire/console-stack.ts";
+import type { PreviewJson } from "../../../../src/api/wire/console.ts";
+import type { StackDraftJson, StackPreviewJson } from "../../../../src/api/wire/console-stack.ts";
 import type { GuardFindingJson } from "../../../../src/api/wire/guard.ts";
 import { must } from "../../../../src/base/assert.ts";
 import { ApiError } from "../../../../src/client/routes/api-error.ts";
@@ -68,7 +65,7 @@ export class Clients {
   rollBack(to: number, accept: readonly string[]): Promise<Reply> {
     return this.#reply(`console: roll back to ${to}, accepting [${accept}]`, async () => {
       const [path, body] = ["/console/release/rollback", { stack: "shop", to }];
-      const { diff, questions } = await this.#call<RollbackJson>(path, body);
+      const { diff, questions } = await this.#call<PreviewJson>(path, body);
       cancelUnlessAccepted(questions, accept);
       await this.#call(path, { ...body, diff, accept: accept.join(",") });
     });

@@ -102,12 +102,11 @@ export function acceptRelease(
       : overridden,
     request.isRollback ? original.services : [],
   );
-  const { content: withImages, warnings: imageWarnings } = withKeptImages(
-    tx,
-    requested,
-    request,
-    context.nowMs,
-  );
+  const {
+    content: withImages,
+    warnings: imageWarnings,
+    kept = [],
+  } = withKeptImages(tx, requested, request, context.nowMs);
   const { content, warnings: siteWarnings } = withSiteProtections(
     tx,
     withImages,
@@ -200,7 +199,7 @@ export function acceptRelease(
     ...keptFilesOf(content.files),
     ...(request.isRollback &&
       request.isDryRun && { earlierInputs: original.origin?.inputs ?? null }),
-    ...(request.isRollback && imageWarnings.length > 0 && { skipsDowngrade: true }),
+    ...(kept.length > 0 && { skipsDowngrade: true, keptImages: { services: kept } }),
   };
   // A request that changes nothing creates no release. It only refreshes the records of the existing one.
   const changesOnlyVariables = Boolean(request.origin?.inputs?.basedOn);

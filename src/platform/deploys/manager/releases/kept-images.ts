@@ -17,6 +17,8 @@ import { runsOnce } from "./evaluate-step.ts";
 interface KeptImages {
   readonly content: Content;
   readonly warnings: string[];
+  /** The services that a rollback leaves at their images. */
+  readonly kept?: string[];
 }
 
 /** Adjusts a release so that data keeps the image that has served it, with a warning for each service. */
@@ -58,7 +60,8 @@ function withoutDowngrades(
     );
     return { ...step, spec, buildKey: "" };
   });
-  return { content: { ...content, services }, warnings };
+  const kept = services.flatMap((step, at) => (step === content.services[at] ? [] : step.name));
+  return { content: { ...content, services }, warnings, kept };
 }
 
 // The client keeps the images of existing databases. It cannot see what has served the data of a new one.
