@@ -16,6 +16,8 @@ export interface RouteJson {
   ServiceName: string;
   Stack: string;
   ServingTasks: number;
+  /** Set if those tasks are on nodes that are down, but whose hosts answer. Nothing checks their health. */
+  OnDownNodes?: true;
   /** Why the route is not in force; "" if it is. */
   Problem: string;
   Maintenance?: boolean;

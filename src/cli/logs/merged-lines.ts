@@ -1,12 +1,13 @@
 import type { LogLineJson, LogRecordJson } from "../../api/wire/log-line.ts";
 import { ClusterError } from "../../base/errors.ts";
+import { requireGrepSupport } from "../../client/connection/require-grep.ts";
 import { needsSkepd } from "../../client/connection/response-error.ts";
 import type { LogQuery, Ref } from "../../client/routes/api.ts";
 import type { Options } from "../../client/routes/caller.ts";
 import { SeenLines } from "../../client/text/seen-lines.ts";
 import { pause } from "../../operations/pause.ts";
 import { withRetry } from "../../operations/retry-request.ts";
-import { type LogFilterFlags, parseLogFilter, requireGrepSupport } from "../output/log-filter.ts";
+import { type LogFilterFlags, parseLogFilter } from "../output/log-filter.ts";
 import { formatUserError, type Session } from "../session.ts";
 import { jsonLines } from "./json-lines.ts";
 import { sortedByTime } from "./sort-lines.ts";

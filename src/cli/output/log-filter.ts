@@ -1,7 +1,6 @@
-import type { IncomingHttpHeaders } from "node:http";
 import type { Command } from "commander";
-import { logPattern, patternLengthMax, searchedHeader } from "../../api/syntax/log-pattern.ts";
-import { ClusterError, invalidArgument } from "../../base/errors.ts";
+import { logPattern, patternLengthMax } from "../../api/syntax/log-pattern.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { zonedTime } from "../../client/text/local-time.ts";
 import { invalid } from "../../project/values/values.ts";
 import { type RangeFlags, streamRange, type TimeRange, timeExamples } from "../input/times.ts";
@@ -46,19 +45,6 @@ export function showRange({ since, until }: TimeRange): void {
   const to = until ? ` until ${zonedTime(until * 1000)}` : "";
   const none = since && until && since > until ? ": none, because --until is before --since" : "";
   process.stderr.write(`Lines${from}${to}${none}\n`);
-}
-
-/** Throws UNIMPLEMENTED if the daemon has ignored `grep`, and is about to send all lines. */
-export function requireGrepSupport(
-  grep: string | null | undefined,
-  response: { readonly headers: IncomingHttpHeaders; destroy(): void },
-): void {
-  if (!grep || response.headers[searchedHeader]) return;
-  response.destroy();
-  throw new ClusterError(
-    "UNIMPLEMENTED",
-    "this daemon is not Skep's, and cannot search logs; pipe the log through grep",
-  );
 }
 
 function patternOf({ grep = [], ignoreCase = false, fixedStrings = false }: LogFilterFlags) {

@@ -1,16 +1,12 @@
 import { once } from "node:events";
 import { byText } from "../../base/lists.ts";
 import { type Frame, frames } from "../../client/connection/frames.ts";
+import { requireGrepSupport } from "../../client/connection/require-grep.ts";
 import type { Ref } from "../../client/routes/api.ts";
 import { splitPair } from "../../project/values/values.ts";
 import type { Session } from "../session.ts";
 import { LogOutput } from "../text/log-output.ts";
-import {
-  type LogFilterFlags,
-  parseLogFilter,
-  requireGrepSupport,
-  showRange,
-} from "./log-filter.ts";
+import { type LogFilterFlags, parseLogFilter, showRange } from "./log-filter.ts";
 
 export interface LogFlags extends LogFilterFlags {
   readonly timestamps?: boolean;

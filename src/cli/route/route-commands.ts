@@ -60,8 +60,12 @@ async function list(session: Session, options: ListingFlags): Promise<void> {
       (route.Inherited ? ` (${route.Inherited})` : ""),
   ]);
   printList(session, columns, rows, options);
-  for (const { Host, Path, ServiceName, Problem } of Routes) {
+  for (const { Host, Path, ServiceName, Problem, OnDownNodes } of Routes) {
     if (Problem !== "") session.warn(`route ${Host}${Path} of ${ServiceName}: ${Problem}`);
+    else if (OnDownNodes)
+      session.warn(
+        `route ${Host}${Path} of ${ServiceName}: its tasks are on a node that is down, and serve without health checks; see "skep status"`,
+      );
   }
   const certificateByHost = new Map(Routes.map((route) => [route.Host, route.Certificate]));
   for (const [host, certificate] of certificateByHost) {

@@ -2,7 +2,7 @@ import type { ServerResponse } from "node:http";
 import { pipeline } from "node:stream/promises";
 import { acceptHeader } from "../../api/wire/guard.ts";
 import { warningHeader } from "../../api/wire/warning-header.ts";
-import { requireGrepSupport } from "../../cli/output/log-filter.ts";
+import { requireGrepSupport } from "../../client/connection/require-grep.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
 import { type JsonCall, type SocketCall, sendAll } from "./route.ts";
 

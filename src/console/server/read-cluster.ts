@@ -63,6 +63,10 @@ export function daemonTimeoutProblem(host: string): ConsoleProblemJson {
 
 /** Why this daemon cannot show a cluster, if it cannot. */
 function swarmProblem({ Name, Swarm }: InfoJson): ConsoleProblemJson | undefined {
+  // The error of a node that is refused or waits for a person, such as a clone, says what to do.
+  if (Swarm.Error && !Swarm.ControlAvailable && Swarm.LocalNodeState !== "locked") {
+    return { title: `${Name} takes no part in its swarm`, detail: Swarm.Error };
+  }
   if (Swarm.LocalNodeState === "inactive") {
     const detail = 'Run "skep swarm init" to create one, or "skep swarm join" to join one.';
     return { title: `${Name} is not in a swarm`, detail };

@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import type { Readable } from "node:stream";
+import { parseCommandLine } from "../../project/values/values.ts";
 import type { SocketCall } from "./route.ts";
 
 /** Output pauses while the page has this much left to draw, so that endless output cannot fill its memory. */
@@ -7,7 +8,7 @@ const undrawnBytesMax = 128 * 1024;
 const bestShell = ["sh", "-c", "command -v bash >/dev/null && exec bash; exec sh"];
 
 /**
- * Connects the page to a shell in `?task=`, or to the words of `?command=`. Binary messages are input and output. The
+ * Connects the page to a shell in `?task=`, or to the command line in `?command=`. Binary messages are input and output. The
  * page also sends the texts "size ROWS COLUMNS" and "drawn BYTES".
  */
 export async function serveTerminal(call: SocketCall): Promise<void> {
@@ -40,11 +41,12 @@ export async function serveTerminal(call: SocketCall): Promise<void> {
 }
 
 async function startShell({ client, query }: SocketCall) {
+  const words = parseCommandLine("the terminal", query.get("command") ?? "");
   const { Id } = await client.tasks.exec(query.get("task") ?? "", {
     AttachStdin: true,
     AttachStdout: true,
     Tty: true,
-    Cmd: query.get("command")?.match(/\S+/g) ?? bestShell,
+    Cmd: words.length > 0 ? words : bestShell,
     Env: ["TERM=xterm-256color"],
     ConsoleSize: [Number(query.get("rows")), Number(query.get("columns"))],
   });

@@ -95,6 +95,7 @@ function routeJson(listed: ListedRoute): RouteJson {
     ServiceName: listed.serviceName,
     Stack: listed.stack,
     ServingTasks: listed.servingTasks,
+    ...(listed.isOnDownNodes && { OnDownNodes: true }),
     Problem: listed.problem,
     ...(listed.isInMaintenance && { Maintenance: true }),
     ...(listed.traffic && { Traffic: trafficJson(listed.traffic) }),

@@ -1,6 +1,4 @@
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { must } from "../../../src/base/assert.ts";
@@ -11,7 +9,6 @@ import {
   setVersion,
 } from "../../support/cluster/script-service.ts";
 import { getJson, serviceOf, TestCluster } from "../../support/cluster/test-cluster.ts";
-import { binaries } from "../../support/cluster/test-daemon.ts";
 import { ConsoleProcess } from "../../support/console/console-process.ts";
 import {
   assertAccessible,
@@ -331,17 +328,9 @@ describe("the console's service page, terminal and stack editor", function () {
   dailyWork(() => ({ cluster, page, assertAccessibleTwice, becomeUser }));
 
   async function becomeUser(user: string): Promise<Page> {
-    const { first } = cluster;
-    const folder = first.host.stateDir;
-    // This "ssh" does what sshd does for a key with a forced command.
-    const forced = `${binaries.skep} -H unix://${first.socket} system dial-stdio --user ${user}`;
-    writeFileSync(join(folder, "ssh"), `#!/bin/sh\nexec ${forced}\n`, { mode: 0o755 });
-    const env = { ...process.env, PATH: `${folder}:${process.env["PATH"]}` };
     await page.close();
     await server.stop();
-    server = new ConsoleProcess(["-H", "ssh://localhost"], (file, args, options) =>
-      spawn(file, args, { ...options, env }),
-    );
+    server = ConsoleProcess.ofUser(cluster.first, user);
     page = await browser.open(await server.newAddress());
     await see("Live from");
     return page;

@@ -1,6 +1,8 @@
 import { type ChildProcess, type SpawnOptions, spawn } from "node:child_process";
 import { once } from "node:events";
-import { binaries } from "../cluster/test-daemon.ts";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { binaries, type TestDaemon } from "../cluster/test-daemon.ts";
 import { until } from "../until.ts";
 
 type Spawn = (file: string, args: string[], options: SpawnOptions) => ChildProcess;
@@ -19,6 +21,18 @@ export class ConsoleProcess {
         this.#output += chunk.toString();
       });
     }
+  }
+
+  /** A console with the rights of a user of the daemon's access file. */
+  static ofUser(daemon: TestDaemon, user: string): ConsoleProcess {
+    const folder = daemon.host.stateDir;
+    // This "ssh" does what sshd does for a key with a forced command.
+    const forced = `${binaries.skep} -H unix://${daemon.socket} system dial-stdio --user ${user}`;
+    writeFileSync(join(folder, "ssh"), `#!/bin/sh\nexec ${forced}\n`, { mode: 0o755 });
+    const env = { ...process.env, PATH: `${folder}:${process.env["PATH"]}` };
+    return new ConsoleProcess(["-H", "ssh://localhost"], (file, args, options) =>
+      spawn(file, args, { ...options, env }),
+    );
   }
 
   /** Asks for an address with a new key. */

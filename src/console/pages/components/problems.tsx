@@ -12,9 +12,15 @@ import { Age, timeText } from "./values.tsx";
 /** Problems beyond this count are collapsed. */
 const shownMax = 4;
 
-/** The current problems, as in `skep status`. Renders nothing if there are none or they cannot be loaded. */
+/** These hold the swarm until a person decides, so they concern every page. */
+const holdingKinds = ["held", "node-ahead"];
+
+/** The problems that match, as in `skep status`. Renders nothing if there are none. */
 export function Problems({ matches }: { readonly matches: (problem: ProblemJson) => boolean }) {
-  const groups = matchingGroups(useProblems(), matches);
+  const groups = matchingGroups(
+    useProblems(),
+    (problem) => holdingKinds.includes(problem.Kind) || matches(problem),
+  );
   const [worst] = byUrgency(groups.flat());
   if (worst === undefined) return null;
   const rows = groups.map(

@@ -3,7 +3,8 @@ import type { ServiceJson } from "../../../api/wire/service.ts";
 import { api } from "../api/daemon.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
 import { useFilter } from "../components/filter.tsx";
-import { Empty, ErrorNotice, Page } from "../components/page.tsx";
+import { LoadError } from "../components/load-error.tsx";
+import { Empty, Page } from "../components/page.tsx";
 import { Problems } from "../components/problems.tsx";
 import { type Columns, TableCard } from "../components/table.tsx";
 import { Age, none } from "../components/values.tsx";
@@ -11,6 +12,18 @@ import { href } from "../navigation/location.ts";
 import { useCluster } from "../state/live.ts";
 import { sortedByName } from "../state/sort.ts";
 import { usePolled } from "../state/use-polled.ts";
+
+/** What uses objects besides services. */
+export interface OtherUsers {
+  readonly usersOf: (name: string) => readonly User[];
+  /** Says which of them are not known. */
+  readonly notes: ComponentChildren;
+}
+
+interface User {
+  readonly text: string;
+  readonly link: string;
+}
 
 interface Props<T> {
   readonly kind: "network" | "secret" | "config";
@@ -23,6 +36,7 @@ interface Props<T> {
   /** Whether the swarm itself needs the object, so that the page does not offer to remove it. */
   readonly isEssential?: (object: T) => boolean;
   readonly isUsedBy: (service: ServiceJson, id: string, name: string) => boolean | undefined;
+  readonly others?: OtherUsers;
   /** The fields for a new object, besides its name. */
   readonly children: ComponentChildren;
   readonly specOf: (fields: FormData) => object;
@@ -31,8 +45,9 @@ interface Props<T> {
 /** A page that lists, creates and removes objects that services refer to. */
 export function ObjectList<T>(props: Props<T>) {
   const { kind, title, identify } = props;
-  const { services, problem: connectionProblem } = useCluster();
-  const { value, error, reload } = usePolled(props.list, []);
+  const { services } = useCluster();
+  const polled = usePolled(props.list, []);
+  const { value, reload } = polled;
   const filter = useFilter(`Filter ${kind}s`);
   const nameOf = (object: T): string => identify(object).name;
   const idOf = (object: T): string => identify(object).id;
@@ -44,13 +59,12 @@ export function ObjectList<T>(props: Props<T>) {
   const columns: Columns<T> = {
     Name: nameOf,
     ...props.columns,
-    "Used by": (object) => (
-      <ServiceLinks
-        services={[...services.values()].filter((service) =>
-          props.isUsedBy(service, idOf(object), identify(object).name),
-        )}
-      />
-    ),
+    "Used by": (object) => {
+      const users = [...services.values()]
+        .filter((service) => props.isUsedBy(service, idOf(object), nameOf(object)))
+        .map(({ ID, Spec }) => ({ text: Spec.Name, link: href("services", ID) }));
+      return userLinks([...users, ...(props.others?.usersOf(nameOf(object)) ?? [])]);
+    },
     Created: (object) => <Age time={identify(object).created} />,
     Actions: (object) =>
       !props.isEssential?.(object) && (
@@ -61,7 +75,7 @@ export function ObjectList<T>(props: Props<T>) {
           danger
           action={() => api[`${kind}s`].remove(idOf(object)).then(reload)}
         >
-          <p>This cannot be undone. It is refused while a service uses the {kind}.</p>
+          <p>This cannot be undone. It is refused while the {kind} is in use.</p>
         </ConfirmButton>
       ),
   };
@@ -85,7 +99,8 @@ export function ObjectList<T>(props: Props<T>) {
   return (
     <Page title={title} subtitle={props.subtitle} actions={actions}>
       <Problems matches={({ Kind }) => props.problemKinds?.includes(Kind) ?? false} />
-      {connectionProblem === undefined && <ErrorNotice error={error} />}
+      <LoadError of={polled} />
+      {props.others?.notes}
       <TableCard label={title} rows={rows} keyOf={idOf} columns={columns} />
       {value && rows.length === 0 && (
         <Empty>
@@ -96,13 +111,13 @@ export function ObjectList<T>(props: Props<T>) {
   );
 }
 
-function ServiceLinks({ services }: { readonly services: readonly ServiceJson[] }) {
-  if (services.length === 0) return none;
+function userLinks(users: readonly User[]) {
+  if (users.length === 0) return none;
   return (
     <span class="row">
-      {services.map(({ ID, Spec }) => (
-        <a key={ID} href={href("services", ID)}>
-          {Spec.Name}
+      {users.map(({ text, link }) => (
+        <a key={text} href={link}>
+          {text}
         </a>
       ))}
     </span>

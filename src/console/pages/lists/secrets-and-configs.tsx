@@ -1,17 +1,24 @@
-import { useState } from "preact/hooks";
+import { useContext, useState } from "preact/hooks";
 import type { ConfigJson } from "../../../api/wire/config.ts";
 import type { SecretJson } from "../../../api/wire/secret.ts";
+import { ignoring } from "../../../client/routes/api-error.ts";
 import { api } from "../api/daemon.ts";
 import { Allowed } from "../components/allowed.tsx";
 import { Dialog } from "../components/dialog.tsx";
+import { LoadError } from "../components/load-error.tsx";
 import { labelTexts, Tags } from "../components/values.tsx";
-import { ObjectList } from "./object-list.tsx";
+import { href } from "../navigation/location.ts";
+import { KnownRights } from "../state/use-allowed.ts";
+import { usePolled } from "../state/use-polled.ts";
+import { ObjectList, type OtherUsers } from "./object-list.tsx";
+import { repositoryUses, routesUsing } from "./other-users.ts";
 
 export function SecretsPage() {
   return (
     <ObjectList<SecretJson>
       kind="secret"
       list={api.secrets.list}
+      others={useOtherUsers("secret")}
       title="Secrets"
       subtitle="Only the tasks that use a secret can read its value."
       identify={identify}
@@ -33,6 +40,7 @@ export function ConfigsPage() {
     <ObjectList<ConfigJson>
       kind="config"
       list={api.configs.list}
+      others={useOtherUsers("config")}
       title="Configs"
       subtitle="A config appears as a file in the tasks that use it."
       identify={identify}
@@ -47,6 +55,36 @@ export function ConfigsPage() {
       <DataField label="Content" masked={false} />
     </ObjectList>
   );
+}
+
+function useOtherUsers(kind: "secret" | "config"): OtherUsers {
+  const isAdmin = useContext(KnownRights)?.includes("admin") ?? false;
+  const routes = usePolled(api.routes.list, [], 10_000);
+  const repository = usePolled(readRepository, [kind === "secret" && isAdmin], 10_000);
+  const usersOf = (name: string) => [
+    ...routesUsing(kind, name, routes.value?.Routes ?? []).map((route) => ({
+      text: `route ${route}`,
+      link: href("routes", route),
+    })),
+    ...(repository.value && repositoryUses(name, repository.value.Spec)
+      ? [{ text: "the backup repository", link: href("volumes") }]
+      : []),
+  ];
+  const notes = (
+    <>
+      <LoadError of={routes} what="The routes" />
+      <LoadError of={repository} what="The backup repository" />
+      {kind === "secret" && !isAdmin && (
+        <p class="hint">Only an administrator sees which secrets the backup repository uses.</p>
+      )}
+    </>
+  );
+  return { usersOf, notes };
+}
+
+async function readRepository(isNeeded: boolean) {
+  // A swarm without a repository answers with 400.
+  return isNeeded ? await api.repository.inspect().catch(ignoring(400)) : undefined;
 }
 
 // A textarea, because a password input would drop the line breaks of a pasted key. Spell checking is off, since it may

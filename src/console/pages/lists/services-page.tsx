@@ -3,6 +3,7 @@ import type { TrafficJson, UsageJson } from "../../../api/wire/metrics.ts";
 import type { PortJson, ServiceJson } from "../../../api/wire/service.ts";
 import { formatMemory } from "../../../base/size.ts";
 import { useFilter } from "../components/filter.tsx";
+import { LoadError } from "../components/load-error.tsx";
 import { Empty, Page } from "../components/page.tsx";
 import { Problems } from "../components/problems.tsx";
 import { Status } from "../components/status.tsx";
@@ -88,44 +89,47 @@ export function ServiceTable({ services, measured }: TableProps) {
     );
   };
   return (
-    <Table
-      label="Services"
-      rows={sortedByName(services, ({ Spec }) => Spec.Name)}
-      keyOf={({ ID }) => ID}
-      columns={{
-        Name: ({ ID, Spec }) => <a href={href("services", ID)}>{Spec.Name}</a>,
-        State: state,
-        Tasks: tasksText,
-        Image: (service) => <code>{imageOf(service)}</code>,
-        Ports: ({ Endpoint }) =>
-          Endpoint.Ports ? <Tags texts={Endpoint.Ports.map(portText)} /> : none,
-        ...(measured.usage.size > 0 && {
-          CPU: usageCell(({ CPUs }) => percent(CPUs)),
-          Memory: withAlarm(
-            "memory",
-            usageCell(({ MemoryBytes }) => formatMemory(MemoryBytes)),
-          ),
-          "Conn./s": usageCell(
-            ({ ConnectionsPerSecond }) => ConnectionsPerSecond?.toFixed(1) ?? none,
-          ),
-        }),
-        ...(services.some((service) => metricsOf(service)?.Traffic) && {
-          "Req./s": trafficCell(({ RequestsPerSecond }) => RequestsPerSecond.toFixed(1)),
-          "5xx": withAlarm(
-            "errors",
-            trafficCell(({ RequestsPerSecond, ErrorsPerSecond }) =>
-              RequestsPerSecond > 0 ? percent(ErrorsPerSecond / RequestsPerSecond) : none,
+    <>
+      <LoadError of={measured} what="The current usage" />
+      <Table
+        label="Services"
+        rows={sortedByName(services, ({ Spec }) => Spec.Name)}
+        keyOf={({ ID }) => ID}
+        columns={{
+          Name: ({ ID, Spec }) => <a href={href("services", ID)}>{Spec.Name}</a>,
+          State: state,
+          Tasks: tasksText,
+          Image: (service) => <code>{imageOf(service)}</code>,
+          Ports: ({ Endpoint }) =>
+            Endpoint.Ports ? <Tags texts={Endpoint.Ports.map(portText)} /> : none,
+          ...(measured.usage.size > 0 && {
+            CPU: usageCell(({ CPUs }) => percent(CPUs)),
+            Memory: withAlarm(
+              "memory",
+              usageCell(({ MemoryBytes }) => formatMemory(MemoryBytes)),
             ),
-          ),
-          Latency: withAlarm(
-            "latency",
-            trafficCell(({ LatencyMs }) =>
-              LatencyMs === null ? none : `${Math.round(LatencyMs)} ms`,
+            "Conn./s": usageCell(
+              ({ ConnectionsPerSecond }) => ConnectionsPerSecond?.toFixed(1) ?? none,
             ),
-          ),
-        }),
-      }}
-    />
+          }),
+          ...(services.some((service) => metricsOf(service)?.Traffic) && {
+            "Req./s": trafficCell(({ RequestsPerSecond }) => RequestsPerSecond.toFixed(1)),
+            "5xx": withAlarm(
+              "errors",
+              trafficCell(({ RequestsPerSecond, ErrorsPerSecond }) =>
+                RequestsPerSecond > 0 ? percent(ErrorsPerSecond / RequestsPerSecond) : none,
+              ),
+            ),
+            Latency: withAlarm(
+              "latency",
+              trafficCell(({ LatencyMs }) =>
+                LatencyMs === null ? none : `${Math.round(LatencyMs)} ms`,
+              ),
+            ),
+          }),
+        }}
+      />
+    </>
   );
 }
 

@@ -7,6 +7,13 @@ import { plainText } from "../components/plain-text.ts";
 export const linesMax = 2000;
 /** Longer lines are cut. */
 const lineLengthMax = 4096;
+/** Above this number of requested lines, each task gets an equal share. */
+const requestedLinesMax = 10 * linesMax;
+
+/** The `tail` of a request. It applies to each task, and any one of them may have written all the newest lines. */
+export function tailPerTask(taskCount: number): number {
+  return Math.min(linesMax, Math.ceil(requestedLinesMax / taskCount));
+}
 
 /** A line whose `Text` is ready to be shown. */
 export interface LogLine extends LogLineJson {

@@ -3,7 +3,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { logPattern } from "../../../api/syntax/log-pattern.ts";
 import { localTime, zoneName } from "../../../client/text/local-time.ts";
 import { Card, ErrorNotice } from "../components/page.tsx";
-import { type LogLine, linesMax } from "./log-buffer.ts";
+import { type LogLine, tailPerTask } from "./log-buffer.ts";
 import { type LogSource, type LogState, type LogViewQuery, useLog } from "./use-log.ts";
 
 /** In follow mode only this many lines are rendered, because a busy log replaces them all on every update. */
@@ -17,6 +17,7 @@ interface Props {
   readonly title: string;
   /** The `id` of a stack is its name. */
   readonly source: LogSource;
+  readonly taskCount: number;
   /** Display names by task ID. Other tasks use the name reported by their node. */
   readonly names?: ReadonlyMap<string, string>;
   /** Unix time in seconds. Any change reloads the log, so `since` must be stable between renders. */
@@ -24,9 +25,8 @@ interface Props {
 }
 
 /** A log viewer with server-side search. Follows new output, and pauses when the user scrolls up. */
-export function Logs({ title, source, names, range }: Props) {
-  // `tail` applies to each task, so the line budget is divided among the tasks, assuming at least four.
-  const [tail] = useState(Math.ceil(linesMax / Math.max(4, names?.size ?? 0)));
+export function Logs({ title, source, taskCount, names, range }: Props) {
+  const [tail] = useState(tailPerTask(taskCount));
   const [filter, setFilter] = useState("");
   const [isLiteral, setLiteral] = useState(true);
   const typed = logPattern(filter, { isLiteral, ignoresCase: true }) || undefined;

@@ -66,8 +66,8 @@ export function useLog({ kind, id }: LogSource, options: LogViewQuery): LogState
       if (!isPastRange() && !signal.aborted) throw new Error(buffer.error);
     };
     const fail = (cause: unknown): void => {
-      // A bad request, such as an invalid pattern, would fail again.
-      const isFinal = hasStatus(cause, 400) || closed.signal.aborted;
+      // An invalid pattern or a missing right would fail again.
+      const isFinal = hasStatus(cause, 400, 403) || closed.signal.aborted;
       const title = isFinal ? "" : "The log cannot be read; the console keeps trying.\n";
       draw({ isReading: false, error: title + errorMessage(cause) });
       clearTimeout(timer);

@@ -2,7 +2,7 @@ import { parseRange, rangeQuery, type TimeRange } from "./range.ts";
 
 /** Builds a page URL, as in `href("services", id)`, preserving the selected time range. */
 export function href(...parts: readonly string[]): string {
-  const query = location.hash.split("?")[1];
+  const query = currentQuery();
   return pathText(parts) + (query ? `?${query}` : "");
 }
 
@@ -30,7 +30,11 @@ export function currentPath(): string[] {
 }
 
 export function currentRange(): TimeRange {
-  return parseRange(location.hash.split("?")[1] ?? "");
+  return parseRange(currentQuery());
+}
+
+export function currentQuery(): string {
+  return location.hash.split("?")[1] ?? "";
 }
 
 function pathText(parts: readonly string[]): string {

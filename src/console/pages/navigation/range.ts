@@ -6,11 +6,10 @@ export interface Period {
   readonly until: number | undefined;
 }
 
-/** The time range shown by charts, timeline and logs: either relative to now, or fixed. */
-export type TimeRange = Preset | Period;
-export type Preset = (typeof presets)[number];
+/** The time range shown by charts, timeline and logs: a duration up to now such as "10m", or fixed. */
+export type TimeRange = string | Period;
 
-export const presets = ["5m", "15m", "1h", "6h", "24h", "7d", "30d"] as const;
+export const presets = ["5m", "15m", "1h", "6h", "24h", "7d", "30d"];
 const defaultRange: TimeRange = "1h";
 export const daySeconds = 86_400;
 export const retentionSeconds = 30 * daySeconds;
@@ -19,9 +18,16 @@ const zoomSecondsMin = 60;
 
 /** Parses the range from a URL query. Invalid input gives the default. */
 export function parseRange(query: string): TimeRange {
+  return readRange(query) ?? defaultRange;
+}
+
+/** The range that a URL query asks for, or undefined if it is invalid. */
+export function readRange(query: string): TimeRange | undefined {
   const fields = new URLSearchParams(query);
-  const preset = presets.find((name) => name === fields.get("last"));
-  return preset ?? parsePeriod(fields.get("since"), fields.get("until")) ?? defaultRange;
+  const [last, since, until] = [fields.get("last"), fields.get("since"), fields.get("until")];
+  if (last === null) return (since ?? until) === null ? defaultRange : parsePeriod(since, until);
+  const seconds = secondsOf(last);
+  return seconds >= 1 && seconds <= retentionSeconds ? last : undefined;
 }
 
 /** Parses two dates, which are local time unless they specify a zone. `to` may be empty. */
@@ -39,11 +45,10 @@ export function rangeQuery(range: TimeRange): string {
   return `?since=${utc(range.since)}${range.until === undefined ? "" : `&until=${utc(range.until)}`}`;
 }
 
-/** Resolves a preset such as "1h" to absolute times. */
+/** Resolves a duration such as "1h" to absolute times. */
 export function periodOf(range: TimeRange, nowMs: number): Period {
   if (typeof range !== "string") return range;
-  const seconds = (readDurationNanos(range) ?? 0) / 1e9;
-  return { since: Math.floor(nowMs / 1000) - seconds, until: undefined };
+  return { since: Math.floor(nowMs / 1000) - secondsOf(range), until: undefined };
 }
 
 /** The period for a chart selection, rounded to whole seconds and widened to the minimum zoom. */
@@ -61,4 +66,8 @@ export function refreshMs(range: TimeRange, nowMs: number): number | undefined {
   const spanMinutes = (now - since) / 60;
   if (spanMinutes <= 15) return 5000;
   return spanMinutes <= 60 ? 10_000 : 60_000;
+}
+
+function secondsOf(duration: string): number {
+  return Math.floor((readDurationNanos(duration) ?? 0) / 1e9);
 }

@@ -27,8 +27,8 @@ export function NodeHistory({ name, id }: { readonly name: string; readonly id?:
 /** Chart markers: the node's journal entries, plus releases and changes of the services that run on it. */
 function useNodeMarks(name: string, id: string | undefined) {
   const { tasks, services } = useCluster();
-  const journal = useMarks({});
-  return useMemo(() => {
+  const { value: journal, error } = useMarks({});
+  const value = useMemo(() => {
     if (journal === undefined) return undefined;
     const nodeTasks = [...tasks.values()].filter(({ NodeID }) => NodeID && NodeID === id);
     const serviceNames = new Set(
@@ -39,4 +39,5 @@ function useNodeMarks(name: string, id: string | undefined) {
     );
     return { ...journal, Entries };
   }, [journal]);
+  return { value, error };
 }

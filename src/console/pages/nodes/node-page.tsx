@@ -1,4 +1,5 @@
 import { formatMemory } from "../../../base/size.ts";
+import { LoadError } from "../components/load-error.tsx";
 import { Card, Empty, Page, PropertyList } from "../components/page.tsx";
 import { Problems } from "../components/problems.tsx";
 import { Status } from "../components/status.tsx";
@@ -29,7 +30,7 @@ const taskColumns: Columns<Cell> = {
 /** The page of the node with this ID or hostname. */
 export function NodePage({ id }: { readonly id: string }) {
   const cluster = useCluster();
-  const { hosts } = useUsage();
+  const measured = useUsage();
   const node =
     cluster.nodes.get(id) ??
     [...cluster.nodes.values()].find((candidate) => nodeName(candidate) === id);
@@ -68,8 +69,9 @@ export function NodePage({ id }: { readonly id: string }) {
       <Problems matches={({ ObjectID }) => ObjectID === node.ID} />
       <div class="card node-facts">
         <PropertyList properties={properties} />
-        <NodeMeters metrics={hosts.get(node.ID)} />
+        <NodeMeters metrics={measured.hosts.get(node.ID)} />
       </div>
+      <LoadError of={measured} what="The current usage" />
       <NodeHistory name={nodeName(node)} id={node.ID} />
       <NodeLabels node={node} />
       <Card title="Tasks">

@@ -1,4 +1,5 @@
 import { useFilter } from "../components/filter.tsx";
+import { LoadError } from "../components/load-error.tsx";
 import { Empty, Page } from "../components/page.tsx";
 import { Problems } from "../components/problems.tsx";
 import { Status } from "../components/status.tsx";
@@ -15,7 +16,7 @@ import { NodeMeters } from "./node-meters.tsx";
 
 export function NodesPage() {
   const cluster = useCluster();
-  const { hosts } = useUsage();
+  const measured = useUsage();
   const { field, matches } = useFilter("Filter nodes");
   const tasks = Map.groupBy(currentCells(cluster), ({ task }) => task.NodeID);
   const nodes = sortedByName(cluster.nodes.values(), nodeName).filter((node) =>
@@ -33,6 +34,7 @@ export function NodesPage() {
       <Problems
         matches={(problem) => ["node", "swarm"].includes(problem.Object) && matches(problem.Text)}
       />
+      <LoadError of={measured} what="The current usage" />
       {nodes.length === 0 && <Empty>No node matches the filter.</Empty>}
       <TableCard
         label="Nodes"
@@ -45,7 +47,7 @@ export function NodesPage() {
           Address: (node) => node.Status.Addr,
           Tasks: ({ ID }) => tasks.get(ID)?.length ?? 0,
           Labels: ({ Spec }) => <Tags texts={labelTexts(Spec.Labels)} />,
-          Host: (node) => <NodeMeters metrics={hosts.get(node.ID)} />,
+          Host: (node) => <NodeMeters metrics={measured.hosts.get(node.ID)} />,
         }}
       />
     </Page>

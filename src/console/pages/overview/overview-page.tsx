@@ -1,6 +1,7 @@
 import "./overview.css";
 import { useMemo } from "preact/hooks";
 import { useFilter } from "../components/filter.tsx";
+import { LoadError } from "../components/load-error.tsx";
 import { Card, Empty, Page } from "../components/page.tsx";
 import { Problems } from "../components/problems.tsx";
 import { Status } from "../components/status.tsx";
@@ -37,10 +38,12 @@ export function OverviewPage() {
   ).filter((node) => byNode.has(node.ID) || filter.matches(nodeName(node)));
   const dense = nodes.length > layoutLimits.nodes || matching.length > layoutLimits.tasks;
   const services = [...cluster.services.values()];
+  const hasServiceTable = services.length > 0 && services.length <= layoutLimits.services;
   return (
     <Page title="Overview" actions={filter.field}>
       <Totals cluster={cluster} cells={cells} usage={usage} />
       <Problems matches={({ Text }) => filter.matches(Text)} />
+      {!hasServiceTable && <LoadError of={measured} what="The current usage" />}
       <div class="heading">
         <h2>Placement</h2>
         <p class="row legend muted">
@@ -64,7 +67,7 @@ export function OverviewPage() {
       </ul>
       {nodes.length === 0 && !waiting && <Empty>No task, state or node matches the filter.</Empty>}
       {services.length === 0 && <NoServices />}
-      {services.length > 0 && services.length <= layoutLimits.services && (
+      {hasServiceTable && (
         <Card title="Services">
           <ServiceTable services={services} measured={measured} />
         </Card>

@@ -16,6 +16,7 @@ export function routeHealth(
   if (route.Maintenance) return { tone: "busy", text: "maintenance" };
   if (route.Port === 0) return { tone: "good", text: "redirecting" };
   if (route.ServingTasks === 0) return { tone: "bad", text: "no tasks" };
+  if (route.OnDownNodes) return { tone: "busy", text: "serving from a down node" };
   if (service?.Standing?.Serves === false) return { tone: "bad", text: "not serving" };
   return withProblems(
     { tone: "good", text: "serving" },

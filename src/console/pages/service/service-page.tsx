@@ -124,6 +124,7 @@ function Service({ service, taskId, hasTerminal }: Props) {
         key={source.id}
         title={`Logs${titleSuffix}`}
         source={source}
+        taskCount={names.size}
         names={names}
         range={period}
       />

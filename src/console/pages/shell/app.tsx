@@ -1,21 +1,18 @@
-import type { ComponentChildren } from "preact";
 import { useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
 import { errorMessage } from "../../../base/errors.ts";
-import { api } from "../api/daemon.ts";
 import { Allowed } from "../components/allowed.tsx";
 import { Empty, ErrorNotice, Page } from "../components/page.tsx";
+import { Problems } from "../components/problems.tsx";
 import { Status } from "../components/status.tsx";
 import { loginError, path } from "../navigation/address.ts";
 import { href } from "../navigation/location.ts";
 import { isTokenRejected, useCluster } from "../state/live.ts";
 import { useStore } from "../state/store.ts";
 import { switchTheme, theme } from "../state/theme.ts";
-import { KnownRights } from "../state/use-allowed.ts";
-import { usePolled } from "../state/use-polled.ts";
-import { KnownProblems } from "../state/use-problems.ts";
 import { ActionMessages } from "./action-messages.tsx";
 import { Route } from "./routes.tsx";
 import { sectionGroups } from "./sections.ts";
+import { SharedPolls, StaleBanner } from "./shared-polls.tsx";
 import { Shortcuts } from "./shortcuts.tsx";
 
 export function App() {
@@ -30,39 +27,14 @@ export function App() {
   }, [page]);
   if (useStore(isTokenRejected)) return <KeyNeeded />;
   return (
-    <WithRights>
+    <SharedPolls>
       <TopBar section={parts[0] ?? ""} />
       <main ref={main} tabIndex={-1}>
         <ActionMessages />
-        <WithProblems>
-          <Content key={page} parts={parts} />
-        </WithProblems>
+        <Content key={page} parts={parts} />
       </main>
-    </WithRights>
+    </SharedPolls>
   );
-}
-
-function WithRights({ children }: { readonly children: ComponentChildren }) {
-  const isConnected = useCluster().daemon !== undefined;
-  const { value, error } = usePolled(readRights, [isConnected], 10_000);
-  // Without known rights, the daemon is still asked about each action.
-  const rights = value ?? (error === undefined ? undefined : []);
-  return <KnownRights.Provider value={rights}>{children}</KnownRights.Provider>;
-}
-
-async function readRights(isConnected: boolean) {
-  return isConnected ? (await api.system.whoAmI()).Rights : undefined;
-}
-
-function WithProblems({ children }: { readonly children: ComponentChildren }) {
-  const isConnected = useCluster().daemon !== undefined;
-  const { value, error } = usePolled(readProblems, [isConnected]);
-  const problems = error ? [] : (value ?? []);
-  return <KnownProblems.Provider value={problems}>{children}</KnownProblems.Provider>;
-}
-
-async function readProblems(isConnected: boolean) {
-  return isConnected ? (await api.swarm.problems()).Problems : [];
 }
 
 function TopBar({ section }: { readonly section: string }) {
@@ -127,17 +99,13 @@ function Content({ parts }: { readonly parts: readonly string[] }) {
     return (
       <Page title={problem?.title ?? "Connecting…"}>
         {problem && <Empty>{problem.detail}</Empty>}
+        <Problems matches={() => true} />
       </Page>
     );
   }
   return (
     <>
-      {problem && (
-        <div class="notice bad outage" role="alert">
-          <strong>{problem.title}.</strong> This is the last known state; the console keeps trying.
-          <p>{problem.detail}</p>
-        </div>
-      )}
+      <StaleBanner />
       <Route path={parts} />
     </>
   );

@@ -1,6 +1,7 @@
 import { scheduleIn } from "../../../api/syntax/service-labels.ts";
 import type { ServiceJson } from "../../../api/wire/service.ts";
 import { api } from "../api/daemon.ts";
+import { LoadError } from "../components/load-error.tsx";
 import { Card } from "../components/page.tsx";
 import { Status } from "../components/status.tsx";
 import { type Columns, Table } from "../components/table.tsx";
@@ -46,7 +47,8 @@ export function Jobs({ jobs }: { readonly jobs: readonly ServiceJson[] }) {
 function Results({ job, state }: { readonly job: ServiceJson; readonly state: string }) {
   const started = job.JobStatus?.LastExecution;
   const revision = `${started} ${state}`; // A change reloads the results.
-  const { value = [] } = useLoaded(readRuns, [job.ID], revision, 5_000);
+  const { value, error } = useLoaded(readRuns, [job.ID], revision, 5_000);
+  if (error !== undefined || value === undefined) return <LoadError of={{ error }} />;
   const runs = value.filter(({ Kind, EndedAt }) => Kind === "job" && EndedAt).slice(0, resultsMax);
   const [last] = runs;
   if (last === undefined) {

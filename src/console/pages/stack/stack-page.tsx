@@ -53,6 +53,10 @@ export function StackPage({ name }: Props) {
     );
   }
   const all = releases.value ?? [];
+  const serviceIds = new Set(services.map(({ ID }) => ID));
+  const taskCount = [...tasks.values()].filter(({ ServiceID = "" }) =>
+    serviceIds.has(ServiceID),
+  ).length;
   return (
     <Page
       title={name}
@@ -80,7 +84,12 @@ export function StackPage({ name }: Props) {
         <Variables stack={name} services={services} />
       </div>
       {services.length > 0 && (
-        <Logs title="Logs" source={{ kind: "stacks", id: name }} range={period} />
+        <Logs
+          title="Logs"
+          source={{ kind: "stacks", id: name }}
+          taskCount={taskCount}
+          range={period}
+        />
       )}
       <ComposeFile name={name} />
       {services.length + all.length > 0 && (
@@ -96,8 +105,8 @@ function Summary({ name, releases }: Props & { readonly releases: readonly Relea
   const healths = useStackServices(name).map(useServiceHealth());
   const currentRelease = lastSuccessfulRelease(releases, name)?.Number;
   // Reloaded for each new release.
-  const expiries = useLoaded(api.stacks.expiries, [], currentRelease ?? 0).value;
-  const expiry = expiries?.find(({ Stack }) => Stack === name);
+  const expiries = useLoaded(api.stacks.expiries, [], currentRelease ?? 0);
+  const expiry = expiries.value?.find(({ Stack }) => Stack === name);
   return (
     <>
       <Status {...stackHealth(healths)} />
@@ -105,6 +114,7 @@ function Summary({ name, releases }: Props & { readonly releases: readonly Relea
         <a href={href("releases", name, String(currentRelease))}>Release {currentRelease}</a>
       )}
       {expiry && <span class="tag">expires {timeText(expiry.ExpiresAt)}</span>}
+      <LoadError of={expiries} what="The expiry" />
     </>
   );
 }

@@ -50,11 +50,13 @@ export function StackVolumes({ stack, services }: Props) {
 function LastBackup({ volume }: { readonly volume: ClusterVolumeJson }) {
   const { schedule = "none" } = volumeSettingsIn(volume.Labels);
   const revision = [volume.LastBackup, volume.BackupError, schedule].join();
-  const next = useLoaded(api.backups.status, [volume.ID], revision, 60_000).value?.Next;
+  const status = useLoaded(api.backups.status, [volume.ID], revision, 60_000);
+  const next = status.value?.Next;
   return (
     <>
       {backupText(volume, Date.now()) || "never"}
       <p class="hint">{next ? `Next: ${timeText(next)}` : `Schedule: ${schedule}`}</p>
+      <LoadError of={status} what="The next backup" />
     </>
   );
 }

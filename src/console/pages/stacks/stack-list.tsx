@@ -3,6 +3,7 @@ import { stackLabel } from "../../../api/syntax/stack-label.ts";
 import type { ServiceJson } from "../../../api/wire/service.ts";
 import { api } from "../api/daemon.ts";
 import { Allowed } from "../components/allowed.tsx";
+import { LoadError } from "../components/load-error.tsx";
 import { Empty, Page } from "../components/page.tsx";
 import { Problems } from "../components/problems.tsx";
 import { Status } from "../components/status.tsx";
@@ -28,10 +29,10 @@ export function useStackServices(name: string): ServiceJson[] {
 
 export function StackList() {
   // A stack whose first deploy has failed may have a release and no services.
-  const releases = usePolled(api.releases.listAll, [], 10_000).value ?? [];
+  const releases = usePolled(api.releases.listAll, [], 10_000);
   const names = new Set([
     ...[...useCluster().services.values()].flatMap((service) => stackOf(service) ?? []),
-    ...releases.map(({ Stack }) => Stack),
+    ...(releases.value ?? []).map(({ Stack }) => Stack),
   ]);
   return (
     <Page
@@ -45,7 +46,8 @@ export function StackList() {
       }
     >
       <Problems matches={({ Stack }) => Stack !== ""} />
-      {names.size === 0 && (
+      <LoadError of={releases} what="The releases" />
+      {releases.value && names.size === 0 && (
         <Empty>
           There are no stacks yet. A stack is a group of services from one compose file.
         </Empty>

@@ -7,7 +7,7 @@ import { whenVisible } from "./visible.ts";
 const slowRetryMs = 30_000;
 
 export interface Polled<T> {
-  /** The last successful response. It stays during errors. */
+  /** The last successful response. It stays during errors other than 403. */
   readonly value: T | undefined;
   readonly error: string | undefined;
   /** Whether the error is a 403. */
@@ -53,7 +53,8 @@ export function useLoaded<T, A extends unknown[]>(
         const value = await call();
         if (active) setState({ call, value });
       } catch (cause) {
-        if (active) setState((old) => (old.call === call ? { ...old, cause } : { call, cause }));
+        const keepsValue = (old: State<T>) => old.call === call && !isForbidden(cause);
+        if (active) setState((old) => (keepsValue(old) ? { ...old, cause } : { call, cause }));
         // Do not retry a 403, since each one adds a line to the audit log.
         if (isForbidden(cause)) return;
         delayMs ??= slowRetryMs;

@@ -8,7 +8,7 @@ import { withProblems } from "./problems.ts";
 /** Provided by the app shell, which polls the problems once for all components. */
 export const KnownProblems = createContext<readonly ProblemJson[]>([]);
 
-/** The current problems, as in `skep status`. Empty if they cannot be loaded. */
+/** The last known problems, as in `skep status`. The shell says if they are stale or unknown. */
 export function useProblems(): readonly ProblemJson[] {
   return useContext(KnownProblems);
 }

@@ -10,11 +10,13 @@ export interface LatestMetrics {
   readonly usage: UsageById;
   readonly services: ReadonlyMap<string, ServiceMetricsJson>;
   readonly hosts: ReadonlyMap<string, NodeMetricsJson>;
+  /** Why the maps are empty, unless the user only lacks the right to read them. */
+  readonly error: string | undefined;
 }
 
 /** Polls the latest metrics. The maps are empty if metrics are unavailable. */
 export function useUsage(): LatestMetrics {
-  const { value, error } = usePolled(api.swarm.metrics, [{ tasks: false }], 5000);
+  const { value, error, isForbidden } = usePolled(api.swarm.metrics, [{ tasks: false }], 5000);
   return useMemo(() => {
     const current = error === undefined ? value : undefined;
     const { Nodes = [], Services = [] } = current ?? {};
@@ -23,6 +25,7 @@ export function useUsage(): LatestMetrics {
       hosts: new Map(Nodes.map((node) => [node.ID, node])),
       usage: new Map(rows.map(({ ID, Usage }) => [ID, Usage])),
       services: new Map(Services.map((service) => [service.ID, service])),
+      error: isForbidden ? undefined : error,
     };
   }, [value, error]);
 }

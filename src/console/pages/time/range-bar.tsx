@@ -1,18 +1,12 @@
 import "./range-bar.css";
 import { useState } from "preact/hooks";
 import { Dialog } from "../components/dialog.tsx";
-import { chooseRange } from "../navigation/location.ts";
-import {
-  type Preset,
-  parsePeriod,
-  periodOf,
-  presets,
-  type TimeRange,
-} from "../navigation/range.ts";
+import { chooseRange, currentQuery } from "../navigation/location.ts";
+import { parsePeriod, periodOf, presets, readRange, type TimeRange } from "../navigation/range.ts";
 import { clockText, inputText, zoneName } from "./clock.ts";
 import { useRange } from "./use-range.ts";
 
-const titles: Readonly<Record<Preset, string>> = {
+const titles: Readonly<Record<string, string>> = {
   "5m": "5 minutes",
   "15m": "15 minutes",
   "1h": "hour",
@@ -30,6 +24,12 @@ export function RangeBar() {
     <section class="range-bar heading" aria-label="Range of time">
       <p>
         <strong>{rangeText(range)}</strong> <span class="muted">Times are in {zoneName}</span>
+        {readRange(currentQuery()) === undefined && (
+          <span class="alarming" role="alert">
+            {" "}
+            The range in the address is not valid. Write it as in ?last=10m, up to 30d.
+          </span>
+        )}
       </p>
       <div class="segments">
         {presets.map((preset) => (
@@ -88,6 +88,6 @@ function CustomRangeDialog({
 }
 
 function rangeText(range: TimeRange): string {
-  if (typeof range === "string") return `The last ${titles[range]}`;
+  if (typeof range === "string") return `The last ${titles[range] ?? range}`;
   return `${clockText(range.since)} to ${range.until === undefined ? "now" : clockText(range.until)}`;
 }

@@ -8,7 +8,7 @@ import { backupProgressText, restoreLimitNotes } from "../../../client/text/volu
 import { api } from "../api/daemon.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
 import { LoadError } from "../components/load-error.tsx";
-import { Card, Empty, PropertyList } from "../components/page.tsx";
+import { Card, Empty, ErrorNotice, PropertyList } from "../components/page.tsx";
 import { useFirstRows } from "../components/show-more.tsx";
 import { Status } from "../components/status.tsx";
 import { type Columns, Table } from "../components/table.tsx";
@@ -28,7 +28,7 @@ export function Backups(props: Props) {
   const { ID, Labels } = props.volume;
   const { schedule = "none", timezone, keep } = volumeSettingsIn(Labels);
   const status = usePolled(api.backups.status, [props.name], 2000);
-  const { Pending = [], Running, Last, Next } = status.value ?? {};
+  const { Pending = [], Running, Last, Next, Error: failure, Verification } = status.value ?? {};
   // Changes when a backup has been made, and when the removal of expired ones starts or ends.
   const listRevision = `${Last?.ID} ${Running?.Phase === "expiring"}`;
   const backUp = () => api.backups.start(props.name).then(status.reload);
@@ -58,6 +58,10 @@ export function Backups(props: Props) {
         <p role="status">
           <Status tone="busy" text={backupProgressText(Running)} />
         </p>
+      )}
+      <ErrorNotice error={failure ? `The last backup failed: ${failure}` : undefined} />
+      {Verification?.Last?.Error && (
+        <ErrorNotice error={`The last verification failed: ${Verification.Last.Error}`} />
       )}
       {Last?.Warning && <p class="notice busy">{Last.Warning}</p>}
       {status.value && <BackupList {...props} revision={listRevision} />}

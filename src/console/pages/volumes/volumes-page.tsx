@@ -54,11 +54,13 @@ export function VolumesCard({
   readonly name: string;
 }) {
   const filters = JSON.stringify({ [of]: [name] });
-  const { value = [], reload } = usePolled(api.clusterVolumes.list, [{ filters }], everyMs);
-  if (value.length === 0) return null;
+  const polled = usePolled(api.clusterVolumes.list, [{ filters }], everyMs);
+  const { value = [], error, reload } = polled;
+  if (value.length === 0 && error === undefined) return null;
   return (
     <Card title="Volumes">
-      <VolumeTable volumes={value} onChange={reload} />
+      <LoadError of={polled} />
+      {value.length > 0 && <VolumeTable volumes={value} onChange={reload} />}
     </Card>
   );
 }

@@ -16,6 +16,7 @@ describe("the console's range of time", () => {
   const rows: readonly (readonly [string, TimeRange])[] = [
     ["", "1h"],
     ["?last=30d", "30d"],
+    ["?last=10m", "10m"],
     ["?since=1970-01-01T01:00:00Z", { since: 3600, until: undefined }],
     ["?since=1970-01-01T01:00:00Z&until=1970-01-01T02:00:00Z", { since: 3600, until: 7200 }],
   ];
@@ -27,6 +28,8 @@ describe("the console's range of time", () => {
 
   for (const query of [
     "last=9y",
+    "last=0",
+    "last=31d",
     "since=%",
     "since=2026-02-02&until=2026-02-01",
     "since=2026-02-02&until=x",

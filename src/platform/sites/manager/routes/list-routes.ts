@@ -4,6 +4,7 @@ import type { ListedRoute } from "../../../../gen/skep/ListedRoute.ts";
 import type { ListRoutesResponse } from "../../../../gen/skep/ListRoutesResponse.ts";
 import { isServing } from "../../../../model/networks/endpoint-assignments.ts";
 import { portOnTask, routedPorts } from "../../../../model/routes/service-routes.ts";
+import { servesIfReachable } from "../../../../model/unreachable.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { certificateState } from "../../model/certificates/certificate-state.ts";
 import { maintenanceOf } from "../../model/maintenance.ts";
@@ -19,15 +20,7 @@ export function listRoutes(view: StoreView, nowMs: number): ListRoutesResponse {
   const sites = currentSites(view);
   const services = routeItems(view, sites);
   if (services.length === 0) return { routes: [], proxies: [], outdatedProxies: [], warnings: [] };
-  const portsOfTasks = new Map(
-    services.map(({ id }) => [
-      id,
-      view
-        .tasksOfService(id)
-        .filter(isServing)
-        .map(({ serviceAnnotations }) => routedPorts(serviceAnnotations?.labels)),
-    ]),
-  );
+  const backends = new Map(services.map(({ id }) => [id, backendsOf(view, id)]));
   const acme = view.cluster()?.acme;
   const ranked = rankRoutes(services);
   const problems = optionProblems(view, ranked);
@@ -38,9 +31,10 @@ export function listRoutes(view: StoreView, nowMs: number): ListRoutesResponse {
       serviceName: service.serviceName,
       stack: service.stack,
       certificate: certificateState(view.get("certificate", route.host), acme, nowMs),
-      servingTasks: (portsOfTasks.get(service.id) ?? []).filter(
+      servingTasks: (backends.get(service.id)?.ports ?? []).filter(
         (ports) => portOnTask(route.port, ports, service) !== undefined,
       ).length,
+      ...(backends.get(service.id)?.areOnDownNodes && { isOnDownNodes: true }),
       problem: shadowedBy
         ? `the older service ${shadowedBy.serviceName} has this route or its host`
         : (problems.get(route) ?? ""),
@@ -55,6 +49,21 @@ export function listRoutes(view: StoreView, nowMs: number): ListRoutesResponse {
     proxies: listProxies(view),
     outdatedProxies: outdatedProxies(view),
     warnings: proxyWarnings(view),
+  };
+}
+
+/** The routed ports of each task that gets requests. As in `usableEndpoints`, unreachable tasks are the fallback. */
+function backendsOf(view: StoreView, serviceId: string) {
+  const all = view.tasksOfService(serviceId);
+  const serving = all.filter(isServing);
+  const fallbacks = all.filter(
+    (task) => servesIfReachable(task) && view.get("node", task.nodeId)?.status?.hostAnswers,
+  );
+  const areOnDownNodes = serving.length === 0 && fallbacks.length > 0;
+  const tasks = areOnDownNodes ? fallbacks : serving;
+  return {
+    areOnDownNodes,
+    ports: tasks.map((task) => routedPorts(task.serviceAnnotations?.labels)),
   };
 }
 

@@ -130,6 +130,29 @@ table(
   },
 );
 
+table(
+  "a route whose only task is on a node that is down",
+  (hostAnswers: boolean) => {
+    const task = aTask({
+      serviceId: "site",
+      nodeId: "node1",
+      serviceAnnotations: routed("a.test:80").annotations,
+      desiredState: "SHUTDOWN",
+      unreachable: {},
+    });
+    const node = aHost(1, {}, { status: { state: "DOWN", hostAnswers } });
+    const [listed] = listRoutes(
+      stateWith({ service: [site], node: [node], task: [task] }),
+      0,
+    ).routes;
+    return [listed?.servingTasks, listed?.isOnDownNodes];
+  },
+  {
+    "counts it while its host answers": [true, [1, true]],
+    "has none if its host is dead": [false, [0, undefined]],
+  },
+);
+
 const items = new Map([
   ["web", partOf<RouteAssignment>({ id: "web", routes: [{ login: "users" }] })],
 ]);
