@@ -63,7 +63,8 @@ export function damageWarnings(steps: readonly ReleaseStep[]): string[] {
 }
 
 function damageOf(view: StoreView, service: Service, nowMs: number): Damage | undefined {
-  if (service.stopped) return undefined;
+  // After an undo without a run, the failed tasks are those of the undone version, and excuse nothing.
+  if (service.stopped || service.lastRun?.isOtherVersion) return undefined;
   const { slots } = desiredSlots(view, service);
   const broken = slots.filter((slot) => isBroken(view, service, slot, nowMs)).length;
   const working = slots.length - broken;

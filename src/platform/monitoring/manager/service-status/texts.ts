@@ -1,6 +1,10 @@
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { Task } from "../../../../gen/skep/Task.ts";
-import { endedByItself, observedState } from "../../../../manager/orchestrator/task-queries.ts";
+import {
+  endedByItself,
+  observedState,
+  specVersionOf,
+} from "../../../../manager/orchestrator/task-queries.ts";
 import {
   awaitsPerson,
   isUpdating,
@@ -52,7 +56,11 @@ export function waitText(
   if (mostTellingTask !== undefined) return causeOf(mostTellingTask);
   if (updateFault?.kind === "held") return service.updateStatus?.message ?? "";
   const detail = isUpdating(service) ? updateReasonOf(service)?.detail : "";
-  return detail || (fault && "cause" in fault ? causeText(fault.cause) : "");
+  const cause = fault && "cause" in fault ? fault.cause : undefined;
+  // The failure of an earlier spec's task says nothing about why this spec is not ready.
+  const isOfEarlierSpec =
+    cause?.kind === "failure" && specVersionOf(cause.task) !== specVersionOf(service);
+  return detail || (cause && !isOfEarlierSpec ? causeText(cause) : "");
 }
 
 /** Describes the fault of a service's update. "" if there is none. */

@@ -5,6 +5,7 @@ import {
   cancelRun,
 } from "../../../../../../src/manager/orchestrator/runs/run-requests.ts";
 import { completionCondition } from "../../../../../../src/model/releases.ts";
+import { progressOf } from "../../../../../../src/platform/deploys/manager/releases/progress.ts";
 import { aNode } from "../../../../../support/fakes/builders.ts";
 import { ReleaseCluster, step } from "./release-cluster.ts";
 
@@ -67,6 +68,35 @@ describe("a run that its service has left behind", () => {
       origin: { user: "ann", inputs: { basedOn: 1 } },
     });
     assert.deepEqual([state, failure], ["RELEASE_DEPLOYED", null]);
+  });
+
+  describe("of a script that has failed a deploy", () => {
+    const stack = (image: string, version: number) => ({
+      services: [step("job", image, { task }), step("web", `web:${version}`)],
+    });
+
+    beforeEach(async () => {
+      await cluster.deploy(stack("migrate:1", 1));
+      await cluster.deploy(stack("bad:2", 1));
+    });
+
+    it("is not reported by the next deploy", async () => {
+      const notes = new Set<string>();
+      cluster.memory.store.subscribe(() => {
+        const release = must(cluster.releases[0], "the release");
+        for (const { name, note } of progressOf(release, cluster.view, cluster.memory.clock.now()))
+          if (name === "shop_job") notes.add(note);
+      });
+      const { warnings } = await cluster.request(stack("migrate:3", 3));
+      assert.equal((await cluster.finish()).state, "RELEASE_DEPLOYED");
+      assert.deepEqual(warnings, []);
+      assert.ok(notes.size > 0);
+      assert.doesNotMatch([...notes].join(), /exit 1/);
+    });
+
+    it("does not excuse another failure", async () => {
+      assert.equal((await cluster.deploy(stack("bad:3", 3))).state, "RELEASE_FAILED");
+    });
   });
 
   it("is named by a deploy that removes the service", async () => {
