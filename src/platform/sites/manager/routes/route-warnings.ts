@@ -3,10 +3,12 @@ import { fewNames } from "../../../../base/lists.ts";
 import type { ListedProxy } from "../../../../gen/skep/ListedProxy.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import { stackOfSpec } from "../../../../model/releases.ts";
 import { isProxyNode, proxySettingsOf } from "../../../../model/routes/proxy-nodes.ts";
 import { isRouted, routesOf } from "../../../../model/routes/service-routes.ts";
 import { sameTaskSpec } from "../../../../model/specs/same-specs.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { targetSpecsOf } from "../../../storage/manager/handover/target-specs.ts";
 import { stopsAllAtOnce } from "../../model/proxy-gap.ts";
 
 /** A warning names this many nodes, and counts the others. */
@@ -90,9 +92,12 @@ function downtimeWarnings(spec: ServiceSpec, before: ServiceSpec | null): string
 
 function duplicateRouteWarnings(view: StoreView, id: string, spec: ServiceSpec): string[] {
   const names = new Set(routesOf(spec.annotations?.labels).map(routeName));
+  // The release that writes this spec may also remove the other service, or take the route from it.
+  const targets = targetSpecsOf(view, stackOfSpec(spec));
   for (const other of view.all("service")) {
     if (other.id === id || other.pendingDelete) continue;
-    const { name, labels } = other.spec?.annotations ?? {};
+    const otherSpec = targets.has(other.id) ? targets.get(other.id) : other.spec;
+    const { name, labels } = otherSpec?.annotations ?? {};
     const duplicate = routesOf(labels).find((route) => names.has(routeName(route)));
     if (duplicate === undefined) continue;
     return [
