@@ -3,6 +3,7 @@ import { pruneModeOf } from "../../project/load/locate-project.ts";
 import { withBuildOverrides } from "../../project/plan/build-flags.ts";
 import { checkSameProject, type RunningStack } from "../../project/plan/check-project.ts";
 import { chooseServices, targetServices } from "../../project/plan/choose-services.ts";
+import { checkImageNames } from "../../project/schema/invalid-images.ts";
 import { BuildFiles } from "../checkout/build-files.ts";
 import { beginCheckoutDeploy, type CheckoutDeploy } from "../checkout/open-checkout.ts";
 import { checkDuplicateStack } from "../checkout/record-checkout.ts";
@@ -52,6 +53,7 @@ export async function readInputs(context: DeployContext) {
     isPruning: prune === "all",
     withDependencies: options.deps ?? true,
   });
+  checkImageNames(chosen.model); // The plan checks them too, but only after the builds.
   const parallelMax = Number(compose.setting("COMPOSE_PARALLEL_LIMIT") ?? 0);
   const buildInputs = { parallelMax, whole, files };
   return { compose, targets, running, checkoutDeploy, chosen, commit, prune, buildInputs };

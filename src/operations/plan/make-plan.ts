@@ -12,6 +12,7 @@ import {
   imageOf,
   type ResolveImage,
 } from "../../project/plan/resolve-images.ts";
+import { checkImageNames } from "../../project/schema/invalid-images.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import { checkDroppedEntries } from "../../project/specs/dropped-entries.ts";
 import { patchedSpecs } from "../../project/variables/recorded/patch-spec.ts";
@@ -47,6 +48,7 @@ export async function makePlan(
   built?: ReadonlyMap<string, BuiltImage>,
   baseline?: VariableChangeBaseline,
 ): Promise<StackPlan> {
+  checkImageNames(model);
   const state = {
     ...(await readState(session, stack)),
     ...(baseline && { services: baseline.services }),

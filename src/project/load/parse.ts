@@ -44,6 +44,12 @@ export function parseFile(text: string, file: string, problems: Problems): MapTr
   const documentsAllowed = problems.isComposeMode ? documentsMax : 1;
   const firstSurplus = nonEmpty[documentsAllowed];
   for (const { message, pos } of documents.flatMap(({ errors }) => errors)) {
+    const quote = /^Missing closing (["'])quote/.exec(message)?.[1];
+    if (quote !== undefined) {
+      const location = builder.locationAt(openingOf(quote, text.slice(0, pos[0])));
+      problems.error(location, `not valid YAML: the ${quote} that begins here is not closed`);
+      break; // The parser has taken what follows for a part of the string, so further errors mislead.
+    }
     const location = builder.locationAt(pos[0]);
     problems.error(
       location,
@@ -83,6 +89,11 @@ function documentsOf(text: string, lineCounter: LineCounter) {
     if (error instanceof RangeError) return undefined;
     throw error;
   }
+}
+
+// The parser reports an unclosed string where it gives up, which is often the end of the file.
+function openingOf(quote: string, textBefore: string): number {
+  return textBefore.replace(quote === '"' ? /\\./gs : /''/g, "  ").lastIndexOf(quote);
 }
 
 // The cause of a syntax error is often an invisible character in its line or the previous one. `line` starts at 1.

@@ -1,4 +1,4 @@
-import type { DroppedEntry } from "../problems.ts";
+import type { DroppedEntry, Problem } from "../problems.ts";
 import type { ConfigFields } from "./decode-objects.ts";
 import type { BuildFields, ServiceFields } from "./decode-service.ts";
 import type { Dependency } from "./dependencies.ts";
@@ -60,6 +60,8 @@ export interface StackModel
   readonly paths?: ProjectPaths;
   /** The protective entries of the files that are invalid, and so missing from this model. */
   readonly dropped?: readonly DroppedEntry[];
+  /** The malformed image names in the files, which a deploy refuses only for the services that it includes. */
+  readonly invalidImages?: readonly { readonly image: string; readonly problem: Problem }[];
   readonly services: readonly StackService[];
   readonly secrets: Readonly<Record<string, StackFile>>;
   readonly configs: Readonly<Record<string, StackFile>>;

@@ -12,6 +12,7 @@ import { checkProject, type Purpose } from "../schema/check-project.ts";
 import { checkRoutes } from "../schema/check-routes.ts";
 import type { BuildFields } from "../schema/decode-service.ts";
 import { dependenciesOf, inDeployOrder } from "../schema/dependencies.ts";
+import { findInvalidImages } from "../schema/invalid-images.ts";
 import { checkExtensionKeys } from "../schema/misplaced-keys.ts";
 import { decodeProject, locationOf, type Project, type ProjectService } from "../schema/project.ts";
 import { readProjectPaths } from "../schema/project-paths.ts";
@@ -107,6 +108,7 @@ function readOnce(
     volumes: withExternalNames(project.volumes),
     secrets: reader.contents("secret", withExternalNames(project.secrets), project, context),
     configs: reader.contents("config", withExternalNames(project.configs), project, context),
+    ...findInvalidImages(project.services),
     // This comes last, because reading the services can drop entries too.
     ...(problems.dropped.length > 0 && { dropped: problems.dropped }),
   };

@@ -1,7 +1,6 @@
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
-import { failedPrecondition } from "../../base/errors.ts";
 import { scopedName, serviceNameOf } from "../names.ts";
-import { type DroppedEntry, problemLine } from "../problems.ts";
+import { type DroppedEntry, ProblemsError, problemLine } from "../problems.ts";
 import type { StackModel } from "../schema/stack-model.ts";
 
 /**
@@ -19,7 +18,7 @@ export function checkDroppedEntries(
   const known = new Set(recorded && harmfulEntries(stack, recorded, running).map(placeOf));
   const entries = harmfulEntries(stack, model, running);
   const refused = entries.filter((entry) => !known.has(placeOf(entry)));
-  if (refused.length > 0) throw failedPrecondition(refused.map(problemLine).join("\n"));
+  if (refused.length > 0) throw new ProblemsError(refused);
   return entries.map(
     (entry) => `an entry of the deployed files is still ignored: ${problemLine(entry)}`,
   );

@@ -23,6 +23,17 @@ describe("reading YAML", () => {
       want: [/^f\.yml:3:1: not valid YAML: .*indented with a tab; YAML requires spaces/],
     },
     {
+      name: "an unclosed quote where it begins",
+      given:
+        'services:\n  a:\n    user: "b"\n    image: "x\n    hostname: \\"h\n  c:\n    image: y\n',
+      want: [/^f\.yml:4:12: not valid YAML: the " that begins here is not closed$/],
+    },
+    {
+      name: "an unclosed single quote without its consequences",
+      given: "services:\n  a:\n    command: [a, 'it''s]\n    image: x\n",
+      want: [/^f\.yml:3:18: not valid YAML: the ' that begins here is not closed$/],
+    },
+    {
       name: "a key twice",
       given: "services:\n  a: {image: x}\n  a: {image: y}\n",
       want: [/^f\.yml:3:3: .*unique/],
