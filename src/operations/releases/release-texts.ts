@@ -4,7 +4,7 @@ import { compareSpecs } from "../../project/plan/compare-specs.ts";
 import { changesBetween, networkNamesOf } from "../../project/plan/object-changes.ts";
 import { databaseLines } from "../../project/plan/planned-database.ts";
 import { changeLines, newServiceLines, noReplacementLine } from "../../project/plan/print-diff.ts";
-import { serviceSummary } from "../deploy/first-deploy.ts";
+import { serviceSummary } from "./service-summary.ts";
 
 type NetworkNames = ReadonlyMap<string, string>;
 
