@@ -46,7 +46,7 @@ export async function planRelease(context: DeployContext, inputs: DeployInputs) 
     nowMs: session.now(),
     resolvesTags: resolveImage === "always",
   });
-  prefetchStack(session, stack);
+  prefetchStack(session, project);
   const plan = await withRetry(session, () =>
     makePlan(session, stack, withDuePulls.model, resolveImage, built.images),
   );

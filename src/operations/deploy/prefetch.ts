@@ -2,6 +2,7 @@ import type { ServiceJson } from "../../api/wire/service.ts";
 import { isJob } from "../../api/wire/service.ts";
 import { systemClock } from "../../base/clock.ts";
 import { ResponseCache } from "../../client/connection/response-cache.ts";
+import type { Project } from "../project/project.ts";
 import type { OperationSession } from "../session.ts";
 import { listServicesWithStatus, listStackServices } from "../stacks/stack-state.ts";
 import { observeService } from "../wait/observe.ts";
@@ -10,9 +11,10 @@ import { observeService } from "../wait/observe.ts";
  * Prefetches in parallel everything that a deploy will read from a remote daemon, to save round trips. Errors are left
  * for the actual reads to report. Call again after long builds to refresh the cache.
  */
-export function prefetchStack(session: OperationSession, stack: string): void {
+export function prefetchStack(session: OperationSession, { stack, draft }: Project): void {
   const { client } = session;
-  if (client.host.startsWith("unix://")) return;
+  // The console deploys its drafts with the client of all its pages, which must not read from a cache.
+  if (draft || client.host.startsWith("unix://")) return;
   client.responseCache ??= new ResponseCache(systemClock);
   const readJobs = async () => {
     const jobs = (await listStackServices(session, stack)).filter(({ Spec }) => isJob(Spec));

@@ -26,7 +26,7 @@ export async function readInputs(context: DeployContext) {
   const { stack, folder, draft } = project;
   const { services: named = [], buildOverrides = {} } = options;
   if (options.expires) await checkExpiry(session, stack, options.expires);
-  prefetchStack(session, stack); // After checkExpiry, which may wait for the stack's removal.
+  prefetchStack(session, project); // After checkExpiry, which may wait for the stack's removal.
   const compose = await loadAndReport(context);
   const { model } = compose;
   const commit = draft ? undefined : gitCommitOf(folder);
