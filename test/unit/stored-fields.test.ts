@@ -27,6 +27,7 @@ const rules: Record<string, Rule> = {
   "TransferReport.isRepositoryUnavailable": { ifLost: "the next attempt waits for its backoff" },
   "TransferFailure.attempts": { ifLost: "each node is tried once more before a loss is accepted" },
   "AutomaticRestore.metadataLoss": { ifLost: "only the timeline and the node's log name the loss" },
+  "ReplacedCopy.replacedBy": { ifLost: "the list of volumes does not say what set the copy aside" },
   "Service.hold": { ifLost: "the job of a restored swarm runs, as in that release" },
   "Webhook.isUrlHeld": { ifLost: "a restored swarm sends alerts, as in that release" },
   "Webhook.isHeartbeatHeld": { ifLost: "a restored swarm calls the URL, as in that release" },

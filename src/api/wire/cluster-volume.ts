@@ -55,6 +55,8 @@ export interface StaleCopyJson {
   Size: number;
   /** Whether the copy has been set aside, so that no container can mount it. */
   Aside: boolean;
+  /** What has set it aside. Absent if that is not known. */
+  ReplacedBy?: "move" | "restore" | "use" | "empty";
   Since: string;
   /** Absent if it stays until a user removes it. */
   ExpiresAt?: string;

@@ -76,6 +76,16 @@ export function usageRows(nodes: readonly NodeDiskJson[]): string[][] {
   return nodes.length > 1 ? [...rows, rowOf("total", nodes)] : rows;
 }
 
+/** The rows of `system df --verbose`. The node with the fullest disk comes first. */
+export function largestRows(nodes: readonly NodeDiskJson[]): string[][] {
+  const freeShareOf = ({ DiskFree, DiskSize }: NodeDiskJson) => DiskFree / DiskSize;
+  return nodes
+    .toSorted((a, b) => freeShareOf(a) - freeShareOf(b))
+    .flatMap(({ Hostname, Largest }) =>
+      Largest.map(({ Type, Name, Size }) => [Hostname, Type, Name, formatBytes(Size)]),
+    );
+}
+
 async function showUsage(
   session: Session,
   { local = false, verbose = false, format = "table" }: UsageOptions,
@@ -89,11 +99,8 @@ async function showUsage(
     format,
   });
   if (verbose && format === "table") {
-    const items = nodes.flatMap(({ Hostname, Largest }) =>
-      Largest.map(({ Type, Name, Size }) => [Hostname, Type, Name, formatBytes(Size)]),
-    );
     session.print("");
-    session.print(formatTable(["NODE", "TYPE", "NAME", "SIZE"], items));
+    session.print(formatTable(["NODE", "TYPE", "NAME", "SIZE"], largestRows(nodes)));
   }
   for (const node of all.filter((disk) => disk.Error !== "")) {
     session.warn(`node ${node.Hostname} is not counted: ${node.Error}`);

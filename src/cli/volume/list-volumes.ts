@@ -1,7 +1,12 @@
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import { formatBytes } from "../../base/size.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
-import { backupText, staleCopyText, volumeNotes } from "../../client/text/volume-texts.ts";
+import {
+  backupText,
+  staleCopyCommand,
+  staleCopyText,
+  volumeNotes,
+} from "../../client/text/volume-texts.ts";
 import { filterQuery, type ListingFlags, labelsText, printList, type Session } from "../session.ts";
 import { checkFormat } from "../text/list.ts";
 
@@ -33,9 +38,10 @@ export async function listClusterVolumes(session: Session, options: ListingFlags
   if (options.quiet || (options.format ?? "table") !== "table") return;
   const notes = volumes.flatMap((volume) => [
     ...volumeNotes(volume, nowMs),
-    ...volume.StaleCopies.map(
-      (copy) => `volume ${volume.ID} has the copy ${staleCopyText(copy, nowMs)}`,
-    ),
+    ...volume.StaleCopies.flatMap((copy) => [
+      `volume ${volume.ID} has the copy ${staleCopyText(copy, nowMs)}`,
+      `  to switch to it, run "${staleCopyCommand(volume.ID, copy)}"`,
+    ]),
   ]);
   if (notes.length > 0) session.print(`\n${[...new Set(notes)].map(escapeControl).join("\n")}`);
 }

@@ -77,17 +77,32 @@ export function restoreLimitNotes(backups: readonly VolumeBackupJson[]): string[
   });
 }
 
-/** Describes a stale copy, as in "3fa9c2d41b07 on node2, 1.2GB, set aside 2 days ago, deleted in 5 days". */
+const replacementTexts = {
+  move: " by a move",
+  restore: " by a restore",
+  use: " by a switch to another copy",
+  empty: " by a new start without data",
+};
+
+/** Describes a stale copy, as in "3fa9c2d41b07 on node2, 1.2GB, set aside by a move 2 days ago, deleted in 5 days". */
 export function staleCopyText(copy: StaleCopyJson, nowMs: number): string {
-  const { ID, Hostname, Size, Aside, Since, ExpiresAt } = copy;
+  const { ID, Hostname, Size, Aside, ReplacedBy, Since, ExpiresAt } = copy;
+  const origin = Aside
+    ? `set aside${ReplacedBy ? replacementTexts[ReplacedBy] : ""}`
+    : "created on that node";
   const words = (ms: number): string => elapsedInWords(Math.max(0, ms)).toLowerCase();
   const sinceMs = parseTime(Since);
   return [
     `${shortId(ID)} on ${Hostname}`,
     formatBytes(Size),
-    ...(sinceMs === 0 ? [] : [`${Aside ? "set aside" : "created"} ${words(nowMs - sinceMs)} ago`]),
+    ...(sinceMs === 0 ? [] : [`${origin} ${words(nowMs - sinceMs)} ago`]),
     ...(ExpiresAt === undefined ? [] : [`deleted in ${words(parseTime(ExpiresAt) - nowMs)}`]),
   ].join(", ");
+}
+
+/** The command that makes a stale copy the volume's data. */
+export function staleCopyCommand(volumeId: string, { ID, Hostname }: StaleCopyJson): string {
+  return `skep volume use ${volumeId} ${Hostname} --copy ${shortId(ID)}`;
 }
 
 /** The sentences about a volume's state and failures. */

@@ -81,7 +81,11 @@ function recordRestore(tx: Transaction, id: string): void {
   const cluster = tx.cluster();
   if (cluster === undefined) return;
   for (const volume of [...tx.all("volume")]) {
-    if (volume.home === null) tx.update("volume", { ...volume, mayHaveBackup: true });
+    const isUnfilled = volume.home === null;
+    if (!isUnfilled && !volume.replaced.some(({ automatic }) => automatic)) continue;
+    // The old cluster has reported its automatic restores. The copies that they replaced stay protected.
+    const replaced = volume.replaced.map(({ automatic: _, ...copy }) => copy);
+    tx.update("volume", { ...volume, replaced, ...(isUnfilled && { mayHaveBackup: true }) });
   }
   const { repository, floating } = cluster;
   // The old cluster may still be using the floating IPs, so restored ones do not move until a user adds them again.

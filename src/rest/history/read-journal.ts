@@ -48,7 +48,7 @@ export async function readJournal(
   const filter = (entry: Entry) =>
     kinds.includes(journalKindOf(entry.fact) ?? "") &&
     isVisible(entry) &&
-    (!node || entry.node === node) &&
+    (!node || entry.node === node || formerNodeOf(entry) === node) &&
     (!volume || entry.volume === volume);
   const result = await backend.journal?.()?.search({
     sinceMs: Math.round(since * 1000),
@@ -68,4 +68,9 @@ export async function readJournal(
     return entryJson({ ...series, first: { ...series.first, fact: { ...fact, changes } } });
   });
   return { Entries: await Promise.all(entries), HasEarlier: result?.hasEarlier ?? false };
+}
+
+/** The node that a volume leaves. The entry itself is about the node that gets it. */
+function formerNodeOf({ fact }: Entry): string | undefined {
+  return fact.type === "transfer" || fact.type === "auto-restore" ? fact.from : undefined;
 }

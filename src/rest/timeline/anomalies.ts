@@ -31,8 +31,9 @@ export function findAnomalies(
   return (Object.keys(Curves) as MetricName[]).flatMap((Measure) => {
     const [rule, series] = [anomalyRules[Subject.Kind][Measure], Curves[Measure]];
     if (rule === undefined || series === undefined) return [];
-    // Steps in which the service had no running task say nothing about its usual usage.
-    const means = series.Mean.filter((_, index) => (Curves.tasks?.Mean[index] ?? 1) >= 1);
+    // Steps in which a service had no running task say nothing about its usual usage. A host is in use without any.
+    const tasks = Subject.Kind === "node" ? undefined : Curves.tasks;
+    const means = series.Mean.filter((_, index) => (tasks?.Mean[index] ?? 1) >= 1);
     const range = usualRange(rule, means, baseline[Measure]);
     const episodes =
       metricDefinitions[Measure].unit === "count"

@@ -4,6 +4,7 @@ import { noNames, taskNotes, taskRows } from "../../../src/cli/output/tasks.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import {
   backupText,
+  staleCopyCommand,
   staleCopyText,
   transferText,
   volumeNotes,
@@ -122,6 +123,11 @@ describe("texts about volumes", () => {
       () => staleCopyText({ ...copy, ExpiresAt: "2026-03-15T12:00:00Z" }, nowMs),
       "3fa9c2d41b07 on node2, 1.2kB, set aside 2 days ago, deleted in 5 days",
     ],
+    [
+      () => staleCopyText({ ...copy, ReplacedBy: "restore" }, nowMs),
+      "3fa9c2d41b07 on node2, 1.2kB, set aside by a restore 2 days ago",
+    ],
+    [() => staleCopyCommand("data", copy), "skep volume use data node2 --copy 3fa9c2d41b07"],
     [
       () => volumeNotes(volume({ Failure: failure("t1") }), nowMs).join(),
       "a transfer of volume data was undone 5 minutes ago: disk full",

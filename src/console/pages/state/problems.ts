@@ -1,14 +1,14 @@
 import type { ProblemJson } from "../../../api/wire/problem.ts";
-import { problemGroups } from "../../../client/text/problem-groups.ts";
+import { problemGroups, urgencyOf } from "../../../client/text/problem-groups.ts";
 import type { Health, Tone } from "./health.ts";
 
 export function problemTone({ Severity }: ProblemJson): Tone {
   return Severity === "warning" ? "busy" : "bad";
 }
 
-/** Critical problems come first, and silenced ones last. */
+/** Outages come first, and silenced problems last. */
 export function byUrgency(problems: readonly ProblemJson[]): ProblemJson[] {
-  return [...problems].sort((a, b) => rank(a) - rank(b));
+  return [...problems].sort((a, b) => urgencyOf(b) - urgencyOf(a));
 }
 
 /**
@@ -19,12 +19,13 @@ export function matchingGroups(
   problems: readonly ProblemJson[],
   matches: (problem: ProblemJson) => boolean,
 ): ProblemJson[][] {
-  const groups = problemGroups(problems).flatMap(([cause, ...consequences]) => {
+  const shown = problemGroups(problems).flatMap(([cause, ...consequences]) => {
     if (cause === undefined) return [];
-    const shown = matches(cause) ? consequences : consequences.filter(matches);
-    return matches(cause) || shown.length > 0 ? [[cause, ...shown]] : [];
+    const matching = matches(cause) ? consequences : consequences.filter(matches);
+    return matches(cause) || matching.length > 0 ? [cause, ...matching] : [];
   });
-  return groups.sort((a, b) => Math.min(...a.map(rank)) - Math.min(...b.map(rank)));
+  // A group may have lost its most urgent problem.
+  return problemGroups(shown);
 }
 
 /** Downgrades a healthy status if the object has any problems, even silenced ones. */
@@ -35,8 +36,4 @@ export function withProblems(health: Health, problems: readonly ProblemJson[]): 
     tone,
     text: `${health.text}, ${problems.length} problem${problems.length > 1 ? "s" : ""}`,
   };
-}
-
-function rank({ SilencedUntil, Severity }: ProblemJson): number {
-  return (SilencedUntil ? 2 : 0) + Number(Severity === "warning");
 }

@@ -3,6 +3,7 @@ import { type ClusterVolumeJson, isTracked } from "../../../api/wire/cluster-vol
 import { formatBytes } from "../../../base/size.ts";
 import {
   backupText,
+  staleCopyCommand,
   staleCopyText,
   transferText,
   volumeNotes,
@@ -48,12 +49,13 @@ export function VolumeTable({ volumes, onChange }: Props) {
     Policy: ({ Policy }) => Policy,
     State: (volume) => <VolumeState volume={volume} />,
     "Last backup": (volume) => backupText(volume, nowMs) || none,
-    "Stale copies": ({ StaleCopies }) =>
+    "Stale copies": ({ ID, StaleCopies }) =>
       StaleCopies.length === 0
         ? none
         : StaleCopies.map((copy) => (
             <p key={copy.ID} class="note">
-              {staleCopyText(copy, nowMs)}
+              {staleCopyText(copy, nowMs)}. To switch to it, run{" "}
+              <code>{staleCopyCommand(ID, copy)}</code>
             </p>
           )),
     Actions: (volume) => <MoveVolume volume={volume} onChange={onChange} />,

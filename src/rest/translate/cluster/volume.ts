@@ -82,6 +82,14 @@ function transferJson(transfer: TransferInfo): TransferJson {
   };
 }
 
+const replacements = {
+  TRANSFER_MOVE: "move",
+  TRANSFER_RESTORE: "restore",
+  TRANSFER_CLONE: "restore",
+  TRANSFER_USE: "use",
+  TRANSFER_EMPTY: "empty",
+} as const;
+
 function staleCopyJson(copy: OtherCopy): StaleCopyJson {
   return {
     ID: copy.id,
@@ -89,6 +97,7 @@ function staleCopyJson(copy: OtherCopy): StaleCopyJson {
     Hostname: copy.hostname,
     Size: copy.sizeBytes,
     Aside: copy.isAside,
+    ...(copy.replacedBy && { ReplacedBy: replacements[copy.replacedBy] }),
     Since: timestampJson(copy.since),
     ...(copy.expiresAt ? { ExpiresAt: timestampJson(copy.expiresAt) } : {}),
   };

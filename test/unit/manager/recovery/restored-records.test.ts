@@ -31,6 +31,18 @@ table(
       { volume: [aVolume()] },
       having({ volume: { mayHaveBackup: aVolume().mayHaveBackup } }),
     ],
+    "forgets that a restore was automatic, but still protects the copy that it replaced": [
+      {
+        volume: [
+          aVolume({
+            replaced: [{ failoverKind: "TRANSFER_RESTORE", automatic: { hostname: "h2" } }],
+          }),
+        ],
+      },
+      having({
+        volume: { replaced: [{ failoverKind: "TRANSFER_RESTORE", automatic: undefined }] },
+      }),
+    ],
     "adds no settings": [{}, having({ cluster: { floating: undefined, repository: undefined } })],
     "makes a backup due": [
       { cluster: [aCluster({ repository: { status: { backupAt: { seconds: 1 } } } })] },

@@ -18,11 +18,12 @@ describe("the journal of requests", () => {
   let daemon: ControlDaemon;
   let api: GuardedApi;
   let tables: MemoryTables;
+  let journal: ReturnType<typeof startJournal>;
 
   beforeEach(async () => {
     daemon = await ControlDaemon.start();
     tables = new MemoryTables(daemon.memory.clock);
-    const journal = startJournal(daemon.memory, tables);
+    journal = startJournal(daemon.memory, tables);
     const served = { ...daemon.served, journal: () => journal };
     api = new GuardedApi({ served }, "ci: deploy=shop\nbob: read");
   });
@@ -92,6 +93,16 @@ describe("the journal of requests", () => {
       "root: Service web was created: image set to web:1",
       "root: Service web was changed by hand: deploy.labels.auth",
     ]);
+  });
+
+  it("has a volume's move for the node that it left, too", async () => {
+    const fact = { type: "transfer", kind: "TRANSFER_MOVE", from: "old", backup: "" } as const;
+    journal.record({ id: "move", atMs: journal.now(), node: "new", volume: "data", fact });
+    for (const node of ["old", "new"])
+      assert.deepEqual(await read("bob", `node=${node}`), [
+        ": Volume data was moved from old to new",
+      ]);
+    assert.deepEqual(await read("bob", "node=other"), []);
   });
 
   it("words a forced update and a rollback", async () => {

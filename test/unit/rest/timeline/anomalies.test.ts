@@ -110,6 +110,13 @@ describe("the unusual figures of a timeline", () => {
     assert.deepEqual(ofService([0, 0, 0.5, 1, 1, 1, 1], mb(0, 0, 10, 80, 200, 200, 210)), []);
   });
 
+  it("takes the disk of a node without tasks for no rise", () => {
+    const series = (value: number) => ({ Mean: times(9, value), Peak: times(9, value) });
+    const Curves = { tasks: series(0), disk: series(0.6), hostMemory: series(0.5) };
+    const subject = { Name: "new", Stack: "", Services: [], Nodes: [], Curves };
+    assert.deepEqual(findAnomalies({ Kind: "node", ...subject }, [...times(9, 0).keys()]), []);
+  });
+
   it("does not call a rise over when only the measurements have ended", () => {
     const [rise] = ofService(times(9, 1), [...mb(10, 10, 10, 300), ...times(5, null)]);
     assert.deepEqual([rise?.To, rise?.IsCutOff], [4, true]);

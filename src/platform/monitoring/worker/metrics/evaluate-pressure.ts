@@ -81,11 +81,13 @@ function diskFillingCondition(
   if (soonest === undefined) return undefined;
   const { folder, leftMs, bytesPerMs, volume } = soonest;
   if (last?.volume === volume && isNear(last.figure, leftMs, 1.5)) return last;
+  const rate = formatBytes(bytesPerMs * 60 * minuteMs);
+  // A full disk keeps its last forecast, whose rate need not be what has filled it.
   const when =
     leftMs > minuteMs
-      ? `will be full in about ${elapsedInWords(leftMs).replace("About ", "")}`
+      ? `will be full in about ${elapsedInWords(leftMs).replace("About ", "")}, at ${rate} an hour`
       : "is full, or will be within a minute";
-  const message = `the disk at ${folder} ${when}, at ${formatBytes(bytesPerMs * 60 * minuteMs)} an hour`;
+  const message = `the disk at ${folder} ${when}`;
   return { ...newCondition("disk-filling", leftMs, message), volume, stack: stackOf(volume) };
 }
 

@@ -96,8 +96,7 @@ function eventsOf({ name, told }: Target, message: Message): object[] {
 function describeIncident(id: string, members: readonly Problem[], causes: readonly Problem[]) {
   const cause = causes.filter((problem) => problem.id === id);
   const consequences = members.filter((problem) => !cause.length || problem.id !== id);
-  const worstFirst = consequences.toSorted((a, b) => levelOf(b) - levelOf(a));
-  const problems = groupsByRoot([...cause, ...worstFirst]).flat();
+  const problems = groupsByRoot([...cause, ...consequences]).flat();
   const [root, worst] = problems;
   const more = problems.length - detailsMax;
   return {

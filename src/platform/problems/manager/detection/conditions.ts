@@ -1,3 +1,4 @@
+import { urgentFirst } from "../../../../api/syntax/problem-order.ts";
 // Alerting tracks how long conditions have held, such as "this problem is at least critical". Each condition has a key
 // in `Cluster.problem_times`.
 import type { Problem } from "../../../../gen/skep/Problem.ts";
@@ -57,12 +58,10 @@ export function rootIdOf({ id, causeId }: Problem): string {
   return causeId || id;
 }
 
-/** Groups problems by root cause. The root is first in each group. */
+/** Groups problems by root cause, outages first and warnings last. The root is first in each group. */
 export function groupsByRoot(problems: readonly Problem[]): Problem[][] {
-  const rank = ({ causeId }: Problem) => Number(Boolean(causeId));
-  return [...Map.groupBy(problems, rootIdOf).values()].map((group) =>
-    group.toSorted((a, b) => rank(a) - rank(b)),
-  );
+  const groups = Map.groupBy(problems, rootIdOf).values();
+  return urgentFirst(groups, levelOf, ({ causeId }) => Boolean(causeId));
 }
 
 /**

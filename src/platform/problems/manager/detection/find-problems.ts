@@ -21,6 +21,7 @@ import { holdProblems } from "./hold-problems.ts";
 import { idleScheduleProblems } from "./idle-schedules.ts";
 import { imageProblems } from "./image-problems.ts";
 import { killProblems } from "./kill-problems.ts";
+import { levelOf } from "./levels.ts";
 import { clockProblems, nodeProblems, swarmClockProblems } from "./node-problems.ts";
 import { outdatedVolumeProblems } from "./outdated-volumes.ts";
 import { pathProblems } from "./path-problems.ts";
@@ -114,6 +115,8 @@ export async function listProblems(view: StoreView, clock: Clock): Promise<Probl
     problems.push(...found);
     if (slice.isTimeUp()) await slice.pause();
   }
+  // The limit must not cut off an outage.
+  if (problems.length > problemsMax) problems.sort((a, b) => levelOf(b) - levelOf(a));
   const more = problems.splice(problemsMax).length;
   if (more > 0)
     problems.push(problemOf(swarmSubject, "more", `${more} more problems are not listed`));

@@ -35,8 +35,12 @@ export function nodeProblems(view: StoreView, node: Node): Problem[] {
     const refusal = outdatedNodeText(node, "it") ?? node.status.clockRefusal;
     if (refusal !== undefined)
       return [problemOf(subject, "node-down", `node ${name} is down: ${refusal}`)];
+    // Only a manager itself knows that its Raft log has lost entries, and a restart does not bring them back.
+    const firstStep = node.managerStatus
+      ? 'do what "skep info" says there, as after a return to a snapshot; if it reports no error, '
+      : "";
     const advice = node.status.hostAnswers
-      ? `; its host still answers, ${describeTaskReachability(view, node)}: run "systemctl restart skepd" there, and check that it reaches the managers' port, usually ${defaultSwarmPort}/tcp${jobAdvice}`
+      ? `; its host still answers, ${describeTaskReachability(view, node)}: ${firstStep}run "systemctl restart skepd" there, and check that it reaches the managers' port, usually ${defaultSwarmPort}/tcp${jobAdvice}`
       : "";
     return [problemOf(subject, "node-down", text + (movedManagersAdvice(view) || advice))];
   }

@@ -201,7 +201,8 @@ function withHomeSwitched(view: StoreView, volume: Volume, node: Node, nowMs: nu
     ...(backupAt && { backupAt }),
     ...(automatic && { automatic: { ...automatic, ...(metadataLoss && { metadataLoss }) } }),
   };
-  const details = { at, expires: kind === "TRANSFER_MOVE", ...failover };
+  const expires = kind === "TRANSFER_MOVE";
+  const details = { at, expires, ...(failover || (!expires && { replacedBy: kind })) };
   // Equality with the backup proves nothing if the restore may have lost a part of it.
   const isComparable = wasUnusable && backupAt && !transfer.allowsMetadataLoss && !metadataLoss;
   const { id, snapshotId } = transfer;

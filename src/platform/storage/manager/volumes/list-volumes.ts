@@ -183,6 +183,9 @@ function listedCondition(view: StoreView, volume: Volume): Condition {
 function otherCopyOf({ node, copy }: CopyOnNode, volume?: Volume): OtherCopy {
   const replaced = volume?.replaced.find(({ copyId }) => copyId === copy.id);
   const expiryMs = replaced && expiryMsOf(replaced);
+  const replacedBy = replaced?.expires
+    ? "TRANSFER_MOVE"
+    : (replaced?.failoverKind ?? replaced?.replacedBy);
   return {
     id: copy.id,
     nodeId: node.id,
@@ -192,6 +195,7 @@ function otherCopyOf({ node, copy }: CopyOnNode, volume?: Volume): OtherCopy {
     isAside: copy.state === "COPY_ASIDE" || replaced !== undefined,
     since: replaced?.at ?? copy.since,
     expiresAt: expiryMs === undefined ? null : toTimestamp(expiryMs),
+    ...(replacedBy && { replacedBy }),
   };
 }
 

@@ -63,7 +63,7 @@ table("a filling disk", evaluate, {
   ],
   "has at least a minute": [
     [fullIn(5)],
-    having([{ figure: minuteMs, message: /within a minute/ }]),
+    having([{ figure: minuteMs, message: /within a minute$/ }]),
   ],
   "keeps a time that is near": [[fullIn(4 * hourMs), filling("db")], stays],
   "follows one that is far off": [[fullIn(2 * hourMs), filling("db")], says(/2 hours/)],

@@ -153,7 +153,7 @@ describe("problems, failures and the webhook in the API", () => {
     const { exitCode, output } = await daemon.skep("status");
     assert.match(
       output,
-      /^node-down +critical .* ago +node host1 is down\nreplicas +critical .* ago +service shop runs 0 of 1 tasks: oom$/m,
+      /^replicas +critical .* ago +service shop runs 0 of 1 tasks: oom\n.*\nnode-down +critical .* ago +node host1 is down$/m,
     );
     assert.equal(exitCode, 1);
     assert.match((await daemon.skep("top")).output, /^shop +down +0 /m);
@@ -177,7 +177,7 @@ describe("problems, failures and the webhook in the API", () => {
     );
     assert.match((await daemon.skep("swarm", "silence", "shop")).output, /service shop runs 0/);
     await daemon.skep("swarm", "silence", "--kind=node-down", "--for=2h");
-    assert.deepEqual(await silenced(), ["host1", "shop"]);
+    assert.deepEqual(await silenced(), ["shop", "host1"]);
     assert.match((await daemon.skep("status")).output, /critical, silenced.*\nany +node-down/s);
     assert.equal(
       (await api.allowed<ProblemsJson>("ci", "GET /swarm/problems")).Silences,
@@ -195,8 +195,8 @@ describe("problems, failures and the webhook in the API", () => {
       (await api.allowed<ProblemsJson>(user, "GET /swarm/problems")).Problems.map(
         ({ Name }) => Name,
       );
-    assert.deepEqual(await names("ci"), ["host1", "shop"]);
-    assert.deepEqual(await names("bob"), ["host1", "shop", "bank"]);
+    assert.deepEqual(await names("ci"), ["shop", "host1"]);
+    assert.deepEqual(await names("bob"), ["shop", "bank", "host1"]);
     assert.match(JSON.stringify(await api.allowed("ci", "GET /services/shop/failures")), /bye/);
     await assert.rejects(api.allowed("ci", "GET /services/bank/failures"), /deploy=bank/);
     await assert.rejects(api.allowed("bob", "GET /swarm/webhook"), /admin/);

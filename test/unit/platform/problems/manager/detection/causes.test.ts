@@ -89,10 +89,10 @@ asyncTable("the level of", summary, {
 });
 
 asyncTable("the consequences of a node", summary, {
-  "with a full disk": [fullDisk, "node-pressure:2 >disk-use:1 >disk-filling:1 >replicas:3"],
+  "with a full disk": [fullDisk, "node-pressure:2 >replicas:3 >disk-use:1 >disk-filling:1"],
   "with some space left include no task": [
     { ...shortOf("disk"), ...outage },
-    "node-pressure:1 >disk-use:1 >disk-filling:1 replicas:3",
+    "replicas:3 node-pressure:1 >disk-use:1 >disk-filling:1",
   ],
   "with little memory include no disk": [
     shortOf("memory"),
@@ -111,7 +111,7 @@ asyncTable("the consequences of a node", summary, {
   ],
   "that is down include no failure elsewhere": [
     { ...outage, node: [aHost(1), aHost(2, {}, down)] },
-    "node-down:2 replicas:3",
+    "replicas:3 node-down:2",
   ],
 });
 

@@ -301,6 +301,17 @@ describe("the problems of nodes and backups", () => {
       },
       /^node-down: node w2 is down; its host still answers/,
     ],
+    "a manager whose host answers, and that may have gone back to a snapshot": [
+      {
+        nodes: [
+          node("w2", {
+            managerStatus: { reachability: "REACHABLE" },
+            status: { state: "DOWN", hostAnswers: true },
+          }),
+        ],
+      },
+      /^node-down: node w2 is down; .*: do what "skep info" says there.*; if it reports no error, run "systemctl restart/,
+    ],
     "a manager that a forced cluster has left behind, for which a restart does nothing": [
       {
         cluster: { removedRaftIds: [{ nodeId: "w2", dropped: true }] },

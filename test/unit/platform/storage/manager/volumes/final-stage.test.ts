@@ -68,7 +68,10 @@ table(
     ],
     "restores other data, and keeps the old copy": [
       [{ transfer: restore }],
-      becomes({ home: { dataId: "t" }, replaced: [{ copyId: "copy1", expires: false }] }),
+      becomes({
+        home: { dataId: "t" },
+        replaced: [{ copyId: "copy1", expires: false, replacedBy: "TRANSFER_RESTORE" }],
+      }),
     ],
     "replaces nothing without a home": [
       [{ transfer: restore, home: null }],
