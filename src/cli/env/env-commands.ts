@@ -9,7 +9,6 @@ import {
   type ChangeFlags,
   type EnvTarget,
 } from "../../operations/variables/apply-change.ts";
-import { type ImportFlags, readEnvImport } from "../../operations/variables/import-file.ts";
 import { listVariables } from "../../operations/variables/list-variables.ts";
 import { abbreviateNames } from "../../project/undo-checks/finding.ts";
 import { noInputs } from "../../project/variables/changed-inputs.ts";
@@ -24,6 +23,7 @@ import { suggestNames } from "../project/name-suggestions.ts";
 import { type ProjectFlags, projectStack, withProjectFlags } from "../project/open-project.ts";
 import { collect, type ListingFlags, type OpenSession, type Session } from "../session.ts";
 import { formatHelp } from "../text/list.ts";
+import { type ImportFlags, readEnvImport } from "./import-file.ts";
 import { readVariableArguments } from "./parse-values.ts";
 
 type Flags = ChangeFlags & ProjectFlags;

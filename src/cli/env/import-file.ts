@@ -1,7 +1,8 @@
 import { normalize, relative, resolve } from "node:path";
 import { readBounded, readFlagBytes } from "../../base/flag-file.ts";
-import { checkEnvFile } from "../../cli/env/parse-values.ts";
-import { openProject, type ProjectFlags } from "../../cli/project/open-project.ts";
+import { checkoutOf } from "../../operations/project/read-variables.ts";
+import { type OperationSession, warning } from "../../operations/session.ts";
+import type { EnvTarget } from "../../operations/variables/apply-change.ts";
 import { noContext } from "../../project/semantics/draft.ts";
 import { invalid } from "../../project/values/values.ts";
 import type { EnvCommand } from "../../project/variables/edit-stored.ts";
@@ -9,9 +10,8 @@ import { isEnvFile, valuesIn } from "../../project/variables/env-texts.ts";
 import { type FileRole, roleOf } from "../../project/variables/import-role.ts";
 import { readInputs } from "../../project/variables/read-inputs.ts";
 import { importedFile } from "../../project/variables/stored-files.ts";
-import { checkoutOf } from "../project/read-variables.ts";
-import { type OperationSession, warning } from "../session.ts";
-import type { EnvTarget } from "./apply-change.ts";
+import { openProject, type ProjectFlags } from "../project/open-project.ts";
+import { checkEnvFile } from "./parse-values.ts";
 
 export interface ImportFlags extends ProjectFlags {
   readonly as?: string;
