@@ -1,37 +1,22 @@
 import type { Command } from "commander";
-import { stackLabel } from "../../api/syntax/stack-label.ts";
-import { ClusterError, invalidArgument } from "../../base/errors.ts";
-import { byText } from "../../base/lists.ts";
-import { parseWaitTimeout, retryIfStackChanged } from "../../operations/releases/submit.ts";
-import { warnIfUnknown } from "../../operations/stacks/object-names.ts";
-import {
-  applyChange,
-  type ChangeFlags,
-  type EnvTarget,
-} from "../../operations/variables/apply-change.ts";
-import { listVariables } from "../../operations/variables/list-variables.ts";
-import { abbreviateNames } from "../../project/undo-checks/finding.ts";
-import { noInputs } from "../../project/variables/changed-inputs.ts";
+import { invalidArgument } from "../../base/errors.ts";
+import { parseWaitTimeout } from "../../operations/releases/submit.ts";
+import type { ChangeOptions, EnvTarget } from "../../operations/variables/apply-change.ts";
+import { changeVariables } from "../../operations/variables/change-variables.ts";
+import { type UnsetOptions, unsetCommand } from "../../operations/variables/unset-command.ts";
 import type { EnvCommand } from "../../project/variables/edit-stored.ts";
-import { isEnvFile, placeholdersIn, valuesIn } from "../../project/variables/env-texts.ts";
-import { withCopiesInStore } from "../../project/variables/migrations/recorded-copies.ts";
-import { removedNames, storedNames } from "../../project/variables/stored-files.ts";
-import { diffSession } from "../deploy/diff-json.ts";
+import { type DiffFlags, type DiffSession, diffSession } from "../deploy/diff-json.ts";
 import { withReleaseFlags } from "../deploy/release-flags.ts";
-import { confirm } from "../input/confirm.ts";
-import { suggestNames } from "../project/name-suggestions.ts";
+import { releaseSession } from "../deploy/show-release.ts";
+import { changesExitCode } from "../exit-code.ts";
 import { type ProjectFlags, projectStack, withProjectFlags } from "../project/open-project.ts";
-import { collect, type ListingFlags, type OpenSession, type Session } from "../session.ts";
+import { collect, type ListingFlags, type OpenSession } from "../session.ts";
 import { formatHelp } from "../text/list.ts";
 import { type ImportFlags, readEnvImport } from "./import-file.ts";
 import { readVariableArguments } from "./parse-values.ts";
+import { printVariables } from "./print-variables.ts";
 
-type Flags = ChangeFlags & ProjectFlags;
-
-interface UnsetFlags {
-  readonly all?: boolean;
-  readonly fromFiles?: boolean;
-}
+type Flags = ChangeOptions & DiffFlags & ProjectFlags;
 
 /** Adds `skep env …` */
 export function addEnvCommands(program: Command, open: OpenSession): void {
@@ -66,7 +51,7 @@ export function addEnvCommands(program: Command, open: OpenSession): void {
     .argument("[key...]")
     .option("--all", "remove all stored variables and env files")
     .option("--from-files", "also ignore the variables in the env files that Git tracks")
-    .action(async (names: string[], flags: Flags & UnsetFlags) =>
+    .action(async (names: string[], flags: Flags & UnsetOptions) =>
       runEnvChange(diffSession(open(), flags), await requireStackName(flags), flags, (target) =>
         unsetCommand(target, names, flags),
       ),
@@ -78,7 +63,7 @@ export function addEnvCommands(program: Command, open: OpenSession): void {
     .option("--format <format>", formatHelp)
     .option("-q, --quiet", "print only the names of the stored variables")
     .action((flags: ListingFlags & ProjectFlags) =>
-      listVariables(open(), () => requireStackName(flags), flags),
+      printVariables(open(), () => requireStackName(flags), flags),
     );
 }
 
@@ -89,81 +74,14 @@ function withChangeFlags(command: Command): Command {
 }
 
 async function runEnvChange(
-  session: Session,
+  session: DiffSession,
   stack: string,
   flags: Flags,
   commandFor: (target: EnvTarget) => EnvCommand,
 ): Promise<void> {
-  await retryIfStackChanged(session, stack, async () => {
-    const target = await fetchTarget(session, stack);
-    const { values } = target;
-    const command = commandFor(target);
-    const isEmpty =
-      storedNames(values).length + removedNames(values).length + values.Imports.Files.length === 0;
-    if (command.kind === "clear" && isEmpty) {
-      await warnIfUnknown(session, "stack", stack);
-      return session.print(`Stack ${stack} has no stored variables.`);
-    }
-    const hasNoRelease = values.Release === 0;
-    if (flags.projectName && isEmpty && hasNoRelease) await confirmNewStack(session, stack, flags);
-    await applyChange(session, target, command, flags);
-  });
-}
-
-// Variables may be stored before the stack exists, so an unknown name cannot be rejected. Ask in case it is a typo.
-async function confirmNewStack(session: Session, stack: string, flags: Flags): Promise<void> {
-  const stacks = new Set(
-    (await session.client.services.list()).flatMap(({ Spec }) => Spec.Labels[stackLabel] ?? []),
-  );
-  if (stacks.has(stack) || stacks.size === 0) return;
-  const hint = await suggestNames(session, [{ name: stack, kinds: ["stack"] }]);
-  session.warn(
-    `there is no stack ${stack}, so only its first deploy and --env-from get these variables; the stacks are ${abbreviateNames([...stacks].sort(byText))}. If the name is mistyped, \`skep env unset --all -p ${stack}\` takes them back${hint}`,
-  );
-  if (!flags.dryRun) await confirm(`Store them under the name ${stack}?`, flags);
-}
-
-function unsetCommand(
-  { stack, values }: EnvTarget,
-  names: readonly string[],
-  { all = false, fromFiles = false }: UnsetFlags,
-): EnvCommand {
-  const hasValidSelection = all ? names.length === 0 : names.length > 0;
-  if (!hasValidSelection || names.some((name) => name.includes("=")))
-    throw invalidArgument("give either the names of variables, without values, or --all");
-  if (all)
-    return fromFiles ? { kind: "unset", names: storedNames(values), fromFiles } : { kind: "clear" };
-  const { Inputs = noInputs, Imports } = values;
-  const stored = [
-    // Services may still run with a variable that is no longer stored.
-    ...[values, Inputs, ...(Inputs.Earlier ?? [])].flatMap(storedNames),
-    ...removedNames(values),
-    ...Imports.Files.flatMap(({ Text }) => placeholdersIn(Text)),
-  ];
-  const inGit = Inputs.Files.filter(isEnvFile).flatMap(({ Text }) => [...valuesIn(Text).keys()]);
-  const unknown = names.filter(
-    (name) => !stored.includes(name) && !(fromFiles && inGit.includes(name)),
-  );
-  const hint = unknown.some((name) => inGit.includes(name))
-    ? "; to remove a variable of an env file in Git, edit that file or add --from-files"
-    : "";
-  if (unknown.length > 0)
-    throw new ClusterError(
-      "NOT_FOUND",
-      `stack ${stack} has no ${hint && "stored "}variable ${unknown.join(", ")}, so nothing was changed${hint}`,
-    );
-  return { kind: "unset", names: [...new Set(names)], fromFiles };
-}
-
-async function fetchTarget(session: Session, stack: string): Promise<EnvTarget> {
-  // Await the releases first: reading values needs a lesser right, so only the releases' 403 names the right that a
-  // change needs.
-  const [releases, values] = [
-    session.client.releases.list(stack),
-    session.client.variables.values(stack),
-  ];
-  await Promise.allSettled([releases, values]);
-  return { stack, releases: await releases, values: withCopiesInStore(await values) };
+  const options = { ...flags, mayBeMistyped: Boolean(flags.projectName) };
+  const outcome = await changeVariables(releaseSession(session, flags), stack, commandFor, options);
+  if (flags.dryRun && outcome.changesStore) process.exitCode = changesExitCode;
 }
 
 async function requireStackName(flags: ProjectFlags): Promise<string> {

@@ -2,10 +2,6 @@ import { isDeepStrictEqual } from "node:util";
 import { checkEnvTexts, checkVariables } from "../../api/syntax/variables/limits.ts";
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { InputsJson, StackValuesJson, VariableChangeJson } from "../../api/wire/variables.ts";
-import type { DiffSession } from "../../cli/deploy/diff-json.ts";
-import type { ReleaseFlags } from "../../cli/deploy/release-flags.ts";
-import { releaseSession } from "../../cli/deploy/show-release.ts";
-import { changesExitCode } from "../../cli/exit-code.ts";
 import { clientName } from "../../client/connection/client-name.ts";
 import {
   differingNames,
@@ -23,13 +19,20 @@ import {
 } from "../../project/variables/stored-files.ts";
 import { planValues } from "../plan/plan-values.ts";
 import { awaitSubmitted } from "../releases/await-submitted.ts";
-import { submitRelease } from "../releases/submit.ts";
+import type { ReleaseSession } from "../releases/events.ts";
+import { type ReleaseOptions, submitRelease } from "../releases/submit.ts";
+import { notice, warning } from "../session.ts";
 import { listServicesWithStatus } from "../stacks/stack-state.ts";
 import { doneText, editNotes, heldJobNotes, planNotes } from "./change-texts.ts";
 
-export interface ChangeFlags extends ReleaseFlags {
-  /** False for `--no-deploy`. */
+export interface ChangeOptions extends ReleaseOptions {
+  /** False only stores the change, for the next deploy. */
   readonly deploy: boolean;
+}
+
+export interface ChangeOutcome {
+  /** Whether the stored variables differ afterwards. */
+  readonly changesStore: boolean;
 }
 
 /** A stack with its stored variables and releases. */
@@ -43,11 +46,11 @@ export interface EnvTarget {
  * Applies a variable change through a new release. If none can be created, only stores the variables and explains why.
  */
 export async function applyChange(
-  session: DiffSession,
+  session: ReleaseSession,
   target: EnvTarget,
   command: EnvCommand,
-  flags: ChangeFlags,
-): Promise<void> {
+  options: ChangeOptions,
+): Promise<ChangeOutcome> {
   const { stack, values } = target;
   const { from, to, edit, next, change, changesStore } = planEdit(target, command);
   // Values that appear in these texts are public anyway, and need no redaction.
@@ -58,7 +61,7 @@ export async function applyChange(
   session.hide?.([...values.Hidden, ...secretValues(next, publicTexts)]);
   const services = await listServicesWithStatus(session, stack);
   const plan =
-    flags.deploy && services.length > 0
+    options.deploy && services.length > 0
       ? await planValues(
           session,
           stack,
@@ -66,26 +69,28 @@ export async function applyChange(
           releasedServices(target.releases, services),
         )
       : undefined;
-  const printNotes = () => {
-    for (const text of editNotes(stack, command, next, { from, to })) session.warn(text);
+  const emitNotes = () => {
+    for (const text of editNotes(stack, command, next, { from, to })) session.emit(warning(text));
   };
   const doneMessage =
     command.kind === "unset" && !changesStore && differingNames(from, to).length === 0
       ? `Stack ${stack} has ${command.names.join(", ")} unset already.`
-      : doneText(stack, command, flags.dryRun ?? false);
+      : doneText(stack, command, options.dryRun ?? false);
   if (plan === undefined || "blocker" in plan) {
-    if (!flags.dryRun)
+    if (!options.dryRun)
       await session.client.variables.change(stack, { ...change, Client: clientName() });
-    session.print(`${doneMessage} The next \`skep deploy\` applies that.`);
+    session.emit(notice(`${doneMessage} The next \`skep deploy\` applies that.`));
     if (plan)
-      session.warn(
-        `no release ${flags.dryRun ? "would be" : "was"} made, because ${plan.blocker}; run \`skep deploy\` in the project's folder`,
+      session.emit(
+        warning(
+          `no release ${options.dryRun ? "would be" : "was"} made, because ${plan.blocker}; run \`skep deploy\` in the project's folder`,
+        ),
       );
-    printNotes();
-    session.printJson?.([]);
+    emitNotes();
+    session.emit({ kind: "submitted", release: undefined });
   } else {
-    for (const text of [...plan.warnings, ...planNotes(plan)]) session.warn(text);
-    printNotes();
+    for (const text of [...plan.warnings, ...planNotes(plan)]) session.emit(warning(text));
+    emitNotes();
     const untouched = services
       .map(({ Spec }) => Spec.Name)
       .filter((name) => !plan.content.Services.some(({ Spec }) => Spec.Name === name));
@@ -97,20 +102,19 @@ export async function applyChange(
       Prune: "none" as const,
       Revision: values.Revision,
     };
-    const created = await submitRelease(releaseSession(session, flags), stack, request, flags);
+    const created = await submitRelease(session, stack, request, options);
     if (created.Unchanged) {
-      session.setUnfinished?.(undefined);
-      session.print(`${doneMessage} No service changes.`);
-      session.printJson?.([]);
+      session.emit(notice(`${doneMessage} No service changes.`));
+      session.emit({ kind: "submitted", release: undefined });
     } else {
       const ofNames = to.Changed.length > 0 ? ` of ${to.Changed.join(", ")}` : "";
       const pendingMessage = `The change${ofNames} is stored if release ${created.Release.Number} succeeds.`;
-      session.print(flags.dryRun ? doneMessage : pendingMessage);
-      for (const text of heldJobNotes(created.Release)) session.warn(text);
-      await awaitSubmitted(releaseSession(session, flags), created, flags, { untouched });
+      session.emit(notice(options.dryRun ? doneMessage : pendingMessage));
+      for (const text of heldJobNotes(created.Release)) session.emit(warning(text));
+      await awaitSubmitted(session, created, options, { untouched });
     }
   }
-  if (flags.dryRun && changesStore) process.exitCode = changesExitCode;
+  return { changesStore };
 }
 
 // Computes the command's effect. `from` and `to` are the current release's inputs (files and variables) before and

@@ -88,6 +88,11 @@ export function withLiteralBraces(
   );
 }
 
+/** The text that the application gets for a value with the escapes of `withLiteralBraces`. */
+export function unescapeBraces(value: string): string {
+  return value.replaceAll(/\{\{"(\{{2,})"\}\}/g, "$1");
+}
+
 function setLabels(draft: ServiceDraft, { readEnvFile }: ClientInputs): void {
   const { fields, composeOnly } = draft;
   const labelFiles =

@@ -19,7 +19,7 @@ import {
 /**
  * Up to this many changed variables are probed one by one. Beyond that, each is attributed to every outdated service.
  */
-const probesMax = 30;
+export const probesMax = 30;
 
 /**
  * Maps each stored variable that is not applied yet to the services that it would change. `part` selects which aspects

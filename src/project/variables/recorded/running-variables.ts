@@ -3,6 +3,7 @@ import { hiddenValue } from "../../../api/syntax/diff-values.ts";
 import { temporaryRunIn } from "../../../api/syntax/temporary-label.ts";
 import type { ServiceSpecJson } from "../../../api/wire/service.ts";
 import { scopedName } from "../../names.ts";
+import { unescapeBraces } from "../../semantics/container.ts";
 import type { UpContext } from "../../semantics/draft.ts";
 import { envFilePathsOf, type LoadedProject } from "../read-inputs.ts";
 import {
@@ -94,12 +95,12 @@ function variablesOfGroup(
       const fromFiles = paths.length > 0 ? titlesOf(inFiles, name) : [];
       // A line without a value, or one such as `NAME: ${NAME}`, passes on the project's variable.
       const passedOn = referenced.find((reference) => reference.name === name)?.sources;
+      const [wanted, ofProject] = [expected[name], project.variables(name)];
       const isPassedOn = isInline
-        ? expected[name] === project.variables(name)
+        ? wanted === ofProject || (wanted && unescapeBraces(wanted)) === ofProject
         : fromFiles.length === 0;
       const fromProject =
         (isPassedOn && passedOn) || (isInline ? [composeSource, ...fromFiles] : fromFiles);
-      const wanted = expected[name];
       const isManual = wanted !== value && !wanted?.includes(hiddenValue);
       if (isManual) return [manualSource, ...(wanted === undefined ? [] : fromProject)];
       return fromProject.length > 0 ? fromProject : [composeSource];
