@@ -1,6 +1,5 @@
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { byText } from "../../base/lists.ts";
-import { confirm } from "../../cli/input/confirm.ts";
 import { similarNames } from "../../client/text/similar-names.ts";
 import { abbreviateNames } from "../../project/undo-checks/finding.ts";
 import type { EnvCommand } from "../../project/variables/edit-stored.ts";

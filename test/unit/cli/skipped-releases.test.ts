@@ -31,6 +31,10 @@ table(
       [{}, { target: 3, keptServices: ["shop_web"] }],
       refused(/shop_web\n.*--allow-downgrade.*\n.*skep.database=false/),
     ],
+    "fails as well if the leader does not name the services": [
+      [{}, { target: 3, keptServices: [] }],
+      refused(/keep their images\n/),
+    ],
     "stops if a deploy was undone by hand": [[{ ByHand }, { target: 3 }], undefined],
     "goes on if only variables were set since": [
       [{ ByHand, ChangedVariables: ["A"] }, { target: 3 }],

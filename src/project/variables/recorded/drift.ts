@@ -1,3 +1,4 @@
+import { isSameReference } from "../../../api/syntax/image-reference.ts";
 import type { ServiceSpecJson } from "../../../api/wire/service.ts";
 import { isClusterError } from "../../../base/errors.ts";
 import { byText } from "../../../base/lists.ts";
@@ -41,8 +42,9 @@ function driftIn(
   const suspects = specs
     .filter(({ Name }) => services.includes(Name))
     .flatMap((spec) => {
-      const running = runningTexts(spec);
-      return [...wantedTexts(stack, model, spec.Name)].flatMap(([key, wanted]) =>
+      const texts = wantedTexts(stack, model, spec.Name);
+      const running = runningTexts(spec, texts.get("image") ?? "");
+      return [...texts].flatMap(([key, wanted]) =>
         lostNames(storedEntries(inputs), wanted, running.get(key) ?? "").map((name) => ({
           name,
           service: spec.Name,
@@ -63,13 +65,13 @@ function driftIn(
   });
 }
 
-// Skep adds a digest to an image. In other texts, a value that is the whole text must still be that.
+// The variables that `wanted` has, as the whole text or as a part, and that `running` lacks.
 function lostNames(
   entries: readonly (readonly [string, string])[],
   wanted: string,
   running: string,
 ): string[] {
-  if (wanted === running || wanted === running.replace(/(:latest)?@sha256:\w+$/, "")) return [];
+  if (wanted === running) return [];
   return entries.flatMap(([name, value]) =>
     (value !== "" && value === wanted) || count(running, value) < count(wanted, value) ? name : [],
   );
@@ -102,12 +104,14 @@ function wantedTexts(stack: string, model: StackModel, fullName: string): Texts 
   ]);
 }
 
-function runningTexts({ TaskTemplate }: ServiceSpecJson): Texts {
+function runningTexts({ TaskTemplate }: ServiceSpecJson, wantedImage: string): Texts {
   const { Env = [], Image = "", Command = [], Args = [] } = TaskTemplate.ContainerSpec ?? {};
   const environment = Env.map(
     (text) => [text.replace(/=.*/s, ""), text.replace(/[^=]*=?/, "")] as const,
   );
-  return textsOf(environment, Image, [...Command, ...Args]);
+  // A deploy adds a digest, and may spell the name differently.
+  const image = isSameReference(Image.replace(/@.*/, ""), wantedImage) ? wantedImage : Image;
+  return textsOf(environment, image, [...Command, ...Args]);
 }
 
 function textsOf(

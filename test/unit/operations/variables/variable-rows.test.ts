@@ -57,6 +57,10 @@ table("the source that `env ls` shows", rowOf, {
     { name: "DB", files: { ".env": "DB=a" } },
     "the stored .env | ",
   ],
+  "is the store for a value whose braces are escaped": [
+    { name: "DB", stored: { DB: "a{{b}}" } },
+    "the store | ",
+  ],
   "is given for each service if they differ": [
     { name: "MODE", files: { "api.env": "MODE=a" } },
     "the stored api.env (s_api); the compose file (s_web) | ",

@@ -61,8 +61,9 @@ describe("a database in a release that goes back", () => {
 
   it("is downgraded by a rollback only on request", async () => {
     await cluster.deploy(stack("redis:2", "web:2"));
-    const { warnings } = await cluster.request({ isRollback: true });
+    const { warnings, keptImages } = await cluster.request({ isRollback: true });
     assert.match(warnings.join(), /--to 1 --allow-downgrade/);
+    assert.deepEqual(keptImages?.services, ["shop_db"]);
     await cluster.finish();
     assert.deepEqual(cluster.services, ["db redis:2 [redis:2]", "web web:1 [web:1]"]);
     await cluster.deploy({
