@@ -1,14 +1,12 @@
 import type { Command } from "commander";
-import { isReleaseInProgress } from "../../api/wire/release.ts";
-import { ClusterError } from "../../base/errors.ts";
 import { escapeControlInLines } from "../../client/text/escape-control.ts";
-import { followRelease } from "../../operations/releases/follow-release.ts";
+import {
+  compareReleases,
+  readHistory,
+  readRelease,
+  waitForRelease,
+} from "../../operations/releases/history.ts";
 import { releaseDiffText, uncomparedText } from "../../operations/releases/release-texts.ts";
-import { readOutageMessages } from "../../operations/releases/serving.ts";
-import { getRelease, listReleases } from "../../operations/stacks/release-calls.ts";
-import { redactStoredValues } from "../../operations/stacks/stored-values.ts";
-import { awaitRoutes } from "../../operations/wait/await-outcome.ts";
-import { warnOfObsoleteTasks } from "../../operations/wait/unconfirmed-stops.ts";
 import { changesBetween } from "../../project/plan/object-changes.ts";
 import { invalid } from "../../project/values/values.ts";
 import type { DiffSession } from "../deploy/diff-json.ts";
@@ -51,18 +49,8 @@ export async function diffReleases(
 ): Promise<void> {
   const first = parseReleaseNumber("<from>", from);
   const requestedTo = to === undefined ? undefined : parseReleaseNumber("<to>", to);
-  const releases = await listReleases(session, stack);
-  const currentRelease = releases.find(({ State }) => State === "deployed");
-  const second = requestedTo ?? currentRelease?.Number ?? first;
-  await redactStoredValues(session, stack);
-  const before = await getRelease(session, stack, first);
-  const after = await getRelease(session, stack, second);
-  // List the manual changes made between the two releases or, without `to`, up to now.
-  const end = to === undefined ? Number.POSITIVE_INFINITY : Math.max(first, second);
-  const between = releases.filter(
-    (release) => release.Number >= Math.min(first, second) && release.Number < end,
-  );
-  for (const line of between.toReversed().flatMap(manualChangeLines)) session.print(line);
+  const { before, after, between } = await compareReleases(session, stack, first, requestedTo);
+  for (const line of between.flatMap(manualChangeLines)) session.print(line);
   session.printJson?.(changesBetween(before, after));
   const text = releaseDiffText(before, after);
   const uncompared = uncomparedText(before, after);
@@ -81,31 +69,14 @@ async function history(
   checkFormat(options.format);
   const { stack, numbers } = await stackAndReleases(session, [name, numberText], options);
   const number = numbers[0] === undefined ? undefined : parseReleaseNumber("<release>", numbers[0]);
-  let releases = await listReleases(session, stack);
-  await redactStoredValues(session, stack);
-  const awaited = number ?? releases[0]?.Number;
-  if (options.wait && awaited !== undefined) {
+  if (options.wait) {
     const isQuiet = options.format !== undefined;
-    const release = await getRelease(session, stack, awaited, { isBrief: true });
-    if (!isQuiet && isReleaseInProgress(release))
-      session.print(`Waiting for release ${awaited} of stack ${stack}`);
-    await followRelease(releaseSession(session, {}), release, isQuiet);
-    await awaitRoutes(session, ({ Stack }) => Stack === stack);
-    const caveat = await warnOfObsoleteTasks(session, "stack", stack);
-    const outcome = caveat ? `is deployed, but ${caveat}` : "has succeeded";
-    if (!isQuiet) return session.print(`Release ${awaited} of stack ${stack} ${outcome}.`);
-    releases = await listReleases(session, stack);
+    const awaited = await waitForRelease(releaseSession(session, {}), stack, number, isQuiet);
+    const outcome = awaited.caveat ? `is deployed, but ${awaited.caveat}` : "has succeeded";
+    if (!isQuiet) return session.print(`Release ${awaited.number} of stack ${stack} ${outcome}.`);
   }
   if (number === undefined) {
-    if (releases.length === 0)
-      throw new ClusterError(
-        "NOT_FOUND",
-        `stack ${stack} has no releases; \`skep deploy\` makes them`,
-      );
-    const currentRelease = releases.find(({ State }) => State === "deployed");
-    const isServing =
-      currentRelease !== undefined &&
-      (await readOutageMessages(session, currentRelease)).length === 0;
+    const { releases, isServing } = await readHistory(session, stack);
     // With --format, omit manual changes (rows without a number), because scripts expect the newest release first.
     const rows = historyRows(releases, isServing, session.now()).filter(
       ([numberCell]) => numberCell || !options.format,
@@ -113,7 +84,7 @@ async function history(
     printList(session, historyColumns, rows, options);
     return;
   }
-  const release = await getRelease(session, stack, number);
+  const release = await readRelease(session, stack, number);
   if (options.format === undefined)
     session.print(escapeControlInLines(releaseDetailsText(release, options)));
   else if (options.format === "json") session.print(JSON.stringify(release));

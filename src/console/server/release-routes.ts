@@ -1,10 +1,9 @@
 import type { PreviewJson } from "../../api/wire/console.ts";
 import type { RollbackJson } from "../../api/wire/console-stack.ts";
 import { field } from "../../base/json-field.ts";
+import { compareReleases } from "../../operations/releases/history.ts";
 import { releaseDiffText } from "../../operations/releases/release-texts.ts";
 import { rollBack } from "../../operations/rollback/roll-back.ts";
-import { getRelease } from "../../operations/stacks/release-calls.ts";
-import { redactStoredValues } from "../../operations/stacks/stored-values.ts";
 import { checkStackName } from "../../project/names.ts";
 import { countField, textField } from "./fields.ts";
 import type { JsonCall } from "./route.ts";
@@ -12,12 +11,9 @@ import { previewOrRun } from "./run-operation.ts";
 
 /** What `stack diff STACK FROM TO` prints. Release 0 stands for an empty stack. */
 export async function releaseDiff({ session, body }: JsonCall): Promise<string> {
-  const [stack, from] = [stackOf(body), countField(body, "from")];
-  const to = await getRelease(session, stack, countField(body, "to"));
-  const empty = { ...to, Services: [], Networks: [], Secrets: [], Configs: [] };
-  await redactStoredValues(session, stack);
-  const before = from === 0 ? empty : await getRelease(session, stack, from);
-  return session.masks.message(releaseDiffText(before, to));
+  const [from, to] = [countField(body, "from"), countField(body, "to")];
+  const { before, after } = await compareReleases(session, stackOf(body), from, to);
+  return session.masks.message(releaseDiffText(before, after));
 }
 
 /** Previews or runs `skep rollback --to N --detach`. The release's page shows the outcome. */

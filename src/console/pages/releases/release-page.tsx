@@ -82,7 +82,8 @@ interface Props {
 function Release({ release, releases }: Props) {
   const { Stack, State, User, CreatedAt, EndedAt, GitCommit, Files, Failure } = release;
   const number = String(release.Number);
-  const compose = useLoaded(api.releases.inspect, [Stack, number], "").value?.Compose;
+  const full = useLoaded(api.releases.inspect, [Stack, number], "");
+  const compose = full.value?.Compose;
   // Keep polling after a failure while services are still rolling back.
   const [isWorking, setWorking] = useState(false);
   const everyMs = isReleaseInProgress(release) || isWorking ? 1000 : undefined;
@@ -115,6 +116,7 @@ function Release({ release, releases }: Props) {
         />
       </div>
       <Card title="Services">
+        <LoadError of={brief} what="The progress" />
         <Table
           label="Services"
           rows={release.Services}
@@ -137,6 +139,7 @@ function Release({ release, releases }: Props) {
         />
       </Card>
       <ReleaseChanges release={release} releases={releases} />
+      <LoadError of={full} what="The compose file" />
       {compose && (
         <Card title="Compose file">
           <details>
