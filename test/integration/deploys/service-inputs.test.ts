@@ -41,6 +41,21 @@ describe("the inputs of each service", function () {
     assert.equal(await app.skep("service exec web cat /run/secrets/url"), "token1@two");
   });
 
+  it("show a stored value as pending while a service has lost it", async () => {
+    const app = project("lost", {
+      "compose.yaml": compose({ web: `${plain}, environment: { PW: $PW, LEVEL: $LEVEL }` }),
+      ".env": "PW=first\nLEVEL=info",
+    });
+    await app.skep("deploy");
+    await app.skep("env set PW=a{{second}}");
+    assert.equal(await pendingOf(app), "LEVEL=\nPW=\n");
+    assert.match(await app.skep("env ls --format {{.Name}}={{.Source}}"), /^PW=the store$/m);
+    await app.skep("service rollback --restore-values web");
+    assert.equal(await pendingOf(app), "LEVEL=\nPW=lost_web\n");
+    await app.skep("env set PW=a{{second}}");
+    assert.equal(await pendingOf(app), "LEVEL=\nPW=\n");
+  });
+
   it("decide what `env set` changes after a partial deploy, also for a stopped service", async () => {
     const files = (version: string) => {
       const keys = `${plain}, environment: { MODE: ${version}-$LEVEL }, configs: [page]`;
