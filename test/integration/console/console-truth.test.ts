@@ -67,6 +67,19 @@ describe("the console shows the truth, or says that it cannot", function () {
     await page.getByText("The problems cannot be read").waitFor({ state: "detached" });
   });
 
+  it("shows a problem that holds the swarm on a page about something else", async () => {
+    const Text = 'this swarm holds its jobs; if the original is gone, run "skep swarm resume"';
+    const subject = { Object: "swarm", ObjectID: "", Name: "swarm", Stack: "" };
+    const held = { ...subject, ID: "held", Kind: "held", Severity: "warning", Text };
+    await page.route("**/api/swarm/problems", (route) =>
+      route.fulfill({ json: { Problems: [held] } }),
+    );
+    await visit(page, "configs");
+    await page.getByRole("heading", { name: "Configs" }).waitFor();
+    await see('run "skep swarm resume"');
+    await page.unroute("**/api/swarm/problems");
+  });
+
   it("offers a reader nothing when the polls of their rights fail", async () => {
     const reader = await openAs("bob");
     await reader.route("**/api/access/**", fail);

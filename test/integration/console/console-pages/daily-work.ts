@@ -70,10 +70,13 @@ export function dailyWork(current: () => Visit): void {
     });
 
     it("shows the diff of a release in the units of a compose file", async () => {
-      assert.match(await deploy({ grace: "1m30s", mode: "0400" }), /GracePeriod: 30s -> 1m30s/);
+      assert.match(
+        await deploy({ grace: "1m30s", mode: "0400" }),
+        /stop_grace_period: 30s -> 1m30s/,
+      );
       await visit(page, "releases/store/2");
-      await see("StopGracePeriod: 30s -> 1m30s");
-      await see("File.Mode: 0444 -> 0400");
+      await see("stop_grace_period: 30s -> 1m30s");
+      await see("secrets[password].mode: 0444 -> 0400");
       await page.getByLabel("Compared with").selectOption("an empty stack");
       await see("+ service store_web");
     });
@@ -99,7 +102,7 @@ export function dailyWork(current: () => Visit): void {
       await row("store 2 serving");
       await look("releases");
       await press("Roll back to 1");
-      await see("StopGracePeriod: 1m30s -> 30s");
+      await see("stop_grace_period: 1m30s -> 30s");
       await confirm();
       await see("Release 5 of store");
       await page.getByText("serving", { exact: true }).waitFor();
