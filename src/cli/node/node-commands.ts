@@ -4,12 +4,14 @@ import { pressureTitle } from "../../api/syntax/node-pressure.ts";
 import type { NodeJson, NodeSpecJson } from "../../api/wire/node.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { capitalize } from "../../base/capitalize.ts";
-import { defined } from "../../base/defined.ts";
 import type { ChangeGuardFlags } from "../../operations/guard/choose-action.ts";
-import { addNodeDrain, reportVolumes } from "../../operations/nodes/await-drain.ts";
-import { guardDrain } from "../../operations/nodes/guard-drain.ts";
-import { getNode, nodeRefOf } from "../../operations/nodes/node-ref.ts";
-import { warnOfLocalData } from "../../operations/stacks/find-paths.ts";
+import { getNode } from "../../operations/nodes/node-ref.ts";
+import {
+  isPromotionDeferred,
+  type NodeChange,
+  removeNode,
+  updateNode,
+} from "../../operations/nodes/update-node.ts";
 import { invalid, parseChoice, parseLabels } from "../../project/values/values.ts";
 import { withChangeGuardFlags } from "../input/guard-flags.ts";
 import { addInspect, type InspectOptions } from "../output/inspect.ts";
@@ -27,6 +29,7 @@ import {
   withListFlags,
 } from "../session.ts";
 import { addHostCommands } from "./host-commands.ts";
+import { addNodeDrain } from "./node-drain.ts";
 
 interface UpdateOptions extends ChangeGuardFlags {
   availability?: NodeSpecJson["Availability"];
@@ -83,20 +86,15 @@ export function addNodeCommands(program: Command, open: OpenSession): void {
     .option("--label-add <label>", "add a label, key=value", collect)
     .option("--label-rm <key>", "remove the label with this key", collect)
     .action(async (name: string, options: UpdateOptions) => {
+      const change = parseUpdate(options);
       const session = open();
-      if (options.availability === "drain") {
-        const { ID } = await getNode(session, name);
-        await warnOfLocalData(session, ID, name);
-        await guardDrain(session, ID, options);
-      }
-      const id = await update(session, name, options);
-      if (options.availability === "drain") await reportVolumes(session, id, name);
+      await updateNode(session, name, change);
       session.print(name);
     });
   addNodeDrain(node, open);
-  for (const [verb, role, done] of [
-    ["promote", "manager", "promoted to a manager in the swarm."],
-    ["demote", "worker", "demoted in the swarm."],
+  for (const [verb, role] of [
+    ["promote", "manager"],
+    ["demote", "worker"],
   ] as const) {
     node
       .command(verb)
@@ -104,16 +102,7 @@ export function addNodeCommands(program: Command, open: OpenSession): void {
       .argument("<node...>")
       .action(async (names: string[]) => {
         const session = open();
-        await forEachName(session, names, async (name) => {
-          const node = await getNode(session, name);
-          if (node.Spec.Role === role) return `Node ${name} is already a ${role}.`;
-          await update(session, name, { role });
-          if (verb === "demote" && node.ManagerStatus?.Leader)
-            session.warn(
-              `${name} keeps its vote until the next leader has its history; leave it running until "skep node ls" shows no manager status for it`,
-            );
-          return verb === "promote" ? `Node ${name} ${done}` : `Manager ${name} ${done}`;
-        });
+        await forEachName(session, names, (name) => setRole(session, name, role));
       });
   }
   node
@@ -125,11 +114,22 @@ export function addNodeCommands(program: Command, open: OpenSession): void {
       "-f, --force",
       "remove nodes even if they are up, or have the only copy of a service's volume",
     )
-    .action(
-      onEachName(open, async (session, name, { force }: { force?: boolean }) =>
-        session.client.nodes.remove(await nodeRefOf(session, name), { force: force ? 1 : 0 }),
-      ),
-    );
+    .action(onEachName(open, removeNode));
+}
+
+async function setRole(
+  session: Session,
+  name: string,
+  role: "manager" | "worker",
+): Promise<string> {
+  const node = await getNode(session, name);
+  if (node.Spec.Role !== role) await updateNode(session, name, { role });
+  if (role === "manager" && isPromotionDeferred(node))
+    return `Node ${name} will become a manager when it is back.`;
+  if (node.Spec.Role === role) return `Node ${name} is already a ${role}.`;
+  return role === "manager"
+    ? `Node ${name} promoted to a manager in the swarm.`
+    : `Manager ${name} demoted in the swarm.`;
 }
 
 async function list(session: Session, options: ListingFlags): Promise<void> {
@@ -202,34 +202,15 @@ async function inspectNode(
   return { ...node, Host: metrics?.Nodes[0]?.Host };
 }
 
-// Resolves with the node's ID.
-async function update(session: Session, name: string, options: UpdateOptions): Promise<string> {
-  checkUpdate(options);
-  const { ID, Spec, Version } = await getNode(session, name);
-  const labels = { ...Spec.Labels, ...parseLabels("--label-add", options.labelAdd ?? []) };
-  for (const key of options.labelRm ?? []) {
-    if (!Object.hasOwn(Spec.Labels ?? {}, key)) {
-      throw invalid("--label-rm", key, "the key of a label that the node has");
-    }
-    delete labels[key];
-  }
-  const body = {
-    ...Spec,
-    Labels: labels,
-    ...defined({ Role: options.role, Availability: options.availability }),
-  };
-  await session.client.nodes.update(ID, body, { version: Version.Index, onWarning: session.warn });
-  return ID;
-}
-
-// Reports invalid flags before the first request.
-function checkUpdate({ role, availability, labelAdd, labelRm }: UpdateOptions): void {
-  parseLabels("--label-add", labelAdd ?? []);
-  for (const key of labelRm ?? []) {
+function parseUpdate({ labelAdd = [], labelRm = [], ...flags }: UpdateOptions): NodeChange {
+  const { role, availability } = flags;
+  const addedLabels = parseLabels("--label-add", labelAdd);
+  for (const key of labelRm) {
     if (!/^[^=\s]+$/.test(key)) throw invalid("--label-rm", key, "a key, without =value");
   }
   if (role !== undefined) parseChoice("--role", role, ["worker", "manager"]);
   if (availability !== undefined) {
     parseChoice("--availability", availability, ["active", "pause", "drain"]);
   }
+  return { ...flags, addedLabels, removedLabels: labelRm };
 }

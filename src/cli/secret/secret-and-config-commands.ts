@@ -112,7 +112,7 @@ function addSecretOrConfigCommands(program: Command, noun: Noun, open: OpenSessi
         if (args.length > 1) throw invalid("file", file, "left out when labels change");
         return await updateLabels(open(), noun, name, options);
       }
-      await updateFile(open(), noun, name, () => readData(noun, file), options);
+      await updateFile(open(), noun, name, await readData(noun, file), options);
     });
   withListFlags(command.command("ls"))
     .alias("list")

@@ -50,8 +50,6 @@ export interface ServiceFlags
   image?: string;
   /** False for `--no-resolve-image`. */
   resolveImage?: boolean;
-  /** Set by `service restart`, which never re-resolves the image. */
-  isRestart?: boolean;
   args?: string;
   force?: boolean;
   rollback?: boolean;

@@ -3,11 +3,12 @@ import type { TaskJson } from "../../api/wire/task.ts";
 import { ApiError, hasStatus, ignoring } from "../../client/routes/api-error.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
 import { shortId } from "../../client/text/units.ts";
+import type { ObjectNames } from "../../operations/services/task-labels.ts";
+import { noNames, objectNames, taskLabel } from "../../operations/services/task-labels.ts";
 import type { LogTarget } from "../logs/merged-lines.ts";
 import { type LineFlags, printLines } from "../logs/print-lines.ts";
 import { stackLogTarget } from "../logs/stack-logs.ts";
 import { copyLogs, type LogFlags } from "../output/logs.ts";
-import { noNames, type ObjectNames, objectNames, taskLabel } from "../output/tasks.ts";
 import { type ProjectFlags, projectStack } from "../project/open-project.ts";
 import type { Session } from "../session.ts";
 

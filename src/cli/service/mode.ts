@@ -1,11 +1,8 @@
-import { autoscaleIn } from "../../api/syntax/autoscale/policy.ts";
 import type { ServiceModeJson, ServiceSpecJson } from "../../api/wire/service.ts";
-import { failedPrecondition } from "../../base/errors.ts";
+import { onlyReplicated } from "../../operations/services/set-replicas.ts";
 import { invalid, parseChoice, parseCount } from "../../project/values/values.ts";
 import type { ServiceFlags } from "./flags.ts";
 
-const onlyReplicated =
-  "omitted, because only replicated and replicated-job services have a number of replicas";
 const onlyReplicatedJob = "omitted, because it applies only to replicated-job services";
 
 /** Returns the service mode that `--mode`, `--replicas` and `--max-concurrent` ask for. */
@@ -38,19 +35,6 @@ export function modeOf(flags: ServiceFlags): ServiceModeJson {
       return { ReplicatedJob: { MaxConcurrent: concurrent, TotalCompletions: replicas } };
     }
   }
-}
-
-/** Sets the number of replicas. Throws for a global or autoscaled service. */
-export function setReplicas(spec: ServiceSpecJson, replicas: number): void {
-  if (autoscaleIn(spec.Labels) !== undefined) {
-    throw failedPrecondition(
-      `service ${spec.Name} is autoscaled; change min and max with service update --autoscale, or use --autoscale off --replicas ${replicas}`,
-    );
-  }
-  const { Replicated, ReplicatedJob } = spec.Mode;
-  if (Replicated !== undefined) Replicated.Replicas = replicas;
-  else if (ReplicatedJob !== undefined) ReplicatedJob.TotalCompletions = replicas;
-  else throw invalid("--replicas", String(replicas), onlyReplicated);
 }
 
 /** Sets how many tasks of a job run at the same time. Throws INVALID_ARGUMENT for other services. */

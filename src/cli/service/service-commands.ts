@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { shortId } from "../../client/text/units.ts";
+import { removeServices } from "../../operations/services/write-service.ts";
 import { formatPort } from "../../project/values/ports.ts";
 import { withChangeGuardFlags } from "../input/guard-flags.ts";
 import { nextRunLines, nextRunText } from "../job/run-texts.ts";
@@ -19,6 +20,7 @@ import {
   type OpenSession,
   printList,
   type Session,
+  throwAll,
   withListFlags,
 } from "../session.ts";
 import type { Column } from "../text/list.ts";
@@ -26,12 +28,13 @@ import { addCreateFlags, addUpdateFlags, type ServiceFlags } from "./flags.ts";
 import { addServiceHistory } from "./history.ts";
 import { type ServiceLogOptions, showLogs } from "./logs.ts";
 import { addServiceRestart } from "./restart.ts";
-import { addServiceRollback, rollbackService } from "./rollback.ts";
+import { addServiceRollback, runRollback } from "./rollback.ts";
+import { showingServices } from "./service-events.ts";
 import { addServiceFailures } from "./service-failures.ts";
 import { addServicePause } from "./service-pause.ts";
 import { addServiceRebalance } from "./service-rebalance.ts";
 import { addServiceRun } from "./service-run.ts";
-import { changeService, createService, removeServices, scaleServices } from "./write.ts";
+import { runCreate, runScale, runUpdate } from "./write.ts";
 
 const columns = [
   ["ID", "ID"],
@@ -52,15 +55,15 @@ export function addServiceCommands(program: Command, open: OpenSession): void {
       .argument("[command...]", "command and arguments")
       .passThroughOptions(),
   ).action(async (image: string, args: string[], flags: ServiceFlags) =>
-    createService(open(), image, args, flags),
+    runCreate(open(), image, args, flags),
   );
   addUpdateFlags(
     withChangeGuardFlags(service.command("update"))
       .description("Change a service")
       .argument("<service>"),
   ).action(async (name: string, flags: ServiceFlags) => {
-    if (flags.rollback === true) await rollbackService(open(), name, flags);
-    else await changeService(open(), name, flags);
+    if (flags.rollback === true) await runRollback(open(), name, flags);
+    else await runUpdate(open(), name, flags);
   });
   addServiceRollback(service, open);
   addServiceHistory(service, open);
@@ -68,12 +71,14 @@ export function addServiceCommands(program: Command, open: OpenSession): void {
     .description("Set the number of replicas")
     .argument("<service=replicas...>")
     .option("-d, --detach", "do not wait until the services have converged")
-    .action(async (pairs: string[], flags: ServiceFlags) => scaleServices(open(), pairs, flags));
+    .action(async (pairs: string[], flags: ServiceFlags) => runScale(open(), pairs, flags));
   withChangeGuardFlags(service.command("rm"))
     .alias("remove")
     .description("Remove services")
     .argument("<service...>")
-    .action((names: string[], flags: ServiceFlags) => removeServices(open(), names, flags));
+    .action(async (names: string[], flags: ServiceFlags) =>
+      throwAll(await removeServices(showingServices(open()), names, flags)),
+    );
   addServiceExec(service, open);
   addServiceDebug(service, open);
   addServiceForward(service, open);

@@ -1,7 +1,8 @@
 import type { Command } from "commander";
-import { waitForService } from "../../operations/wait/wait.ts";
+import { resumeUpdate } from "../../operations/services/revisions.ts";
 import { type OpenSession, onEachName, type WaitFlags } from "../session.ts";
-import { ifRevisionOption, inspectAtRevision, type RevisionFlags } from "./if-revision.ts";
+import { expectedRevision, ifRevisionOption, type RevisionFlags } from "./if-revision.ts";
+import { showingServices } from "./service-events.ts";
 
 /** Adds `skep service pause` and `resume`. */
 export function addServicePause(service: Command, open: OpenSession): void {
@@ -19,17 +20,10 @@ export function addServicePause(service: Command, open: OpenSession): void {
     .addOption(ifRevisionOption())
     .option("-d, --detach", "do not wait until the service has converged")
     .option("-q, --quiet", "do not show progress")
-    .action(
-      async (
-        name: string,
-        { detach = false, quiet = false, ...flags }: WaitFlags & RevisionFlags,
-      ) => {
-        const session = open();
-        const { ID, UpdateStatus } = await inspectAtRevision(session, name, flags);
-        await session.client.services.resume(ID);
-        session.print(name);
-        const rollback = UpdateStatus?.State?.startsWith("rollback") === true;
-        if (!detach) await waitForService(session, ID, { quiet, rollback });
-      },
+    .action((name: string, flags: WaitFlags & RevisionFlags) =>
+      resumeUpdate(showingServices(open()), name, {
+        ...flags,
+        ifRevision: expectedRevision(flags),
+      }),
     );
 }

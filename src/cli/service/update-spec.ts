@@ -2,6 +2,7 @@ import { variableOf } from "../../api/syntax/secret-variable.ts";
 import type { ContainerSpecJson, ServiceSpecJson, TaskSpecJson } from "../../api/wire/service.ts";
 import { defined } from "../../base/defined.ts";
 import { isSamePublishedPort, withAddedPorts } from "../../operations/services/bound-ports.ts";
+import { setReplicas } from "../../operations/services/set-replicas.ts";
 import { withKeepSource } from "../../project/values/keep-source.ts";
 import { changedLabels, changedOptional } from "../../project/values/lists.ts";
 import { parsePortRequests } from "../../project/values/ports.ts";
@@ -21,7 +22,7 @@ import {
 import { applyContainerFlags } from "./container-flags.ts";
 import { type FileReferences, noFiles } from "./file-references.ts";
 import type { ServiceFlags } from "./flags.ts";
-import { setMaxConcurrent, setReplicas } from "./mode.ts";
+import { setMaxConcurrent } from "./mode.ts";
 import { checkRemovals, hostNameOf, isRemovedPort } from "./removals.ts";
 import { applySwapFlags } from "./swap-flags.ts";
 import { applyTaskFlags, applyUpdateFlags } from "./task-flags.ts";

@@ -14,7 +14,7 @@ import { reportUncheckedImages } from "../../operations/plan/unchecked-images.ts
 import type { UpOptions } from "../../operations/project/load-project.ts";
 import { type ComposeFiles, readModel } from "../../operations/project/read-files.ts";
 import { defaultTimeout } from "../../operations/releases/submit.ts";
-import { addStopAndStart } from "../../operations/services/stop-and-start.ts";
+import { addStopAndStart } from "./stop-and-start.ts";
 import { listReleases, throwIfReleaseInProgress } from "../../operations/stacks/release-calls.ts";
 import { listStackServices } from "../../operations/stacks/stack-state.ts";
 import { redactStoredValues } from "../../operations/stacks/stored-values.ts";
@@ -30,12 +30,7 @@ import type { OnUndo } from "../../project/schema/decode-objects.ts";
 import { parseChoice, parseDuration } from "../../project/values/values.ts";
 import { checkNothingHidden } from "../../project/variables/hidden-texts.ts";
 import { showingBuilds } from "../build/build-output.ts";
-import {
-  withBuildFlags,
-  withDropFlag,
-  withImageFlags,
-  withUpFlags,
-} from "../deploy/deploy-command.ts";
+import { withBuildFlags, withDropFlag, withImageFlags, withUpFlags } from "../deploy/deploy-command.ts";
 import { type DiffSession, diffSession } from "../deploy/diff-json.ts";
 import type { ReleaseFlags } from "../deploy/release-flags.ts";
 import { runDeploy } from "../deploy/run-deploy.ts";
@@ -45,13 +40,7 @@ import { addStackLogs } from "../logs/stack-logs.ts";
 import { jsonOption } from "../output/json-option.ts";
 import { redactDiff, type ValueFlags, withValueFlag } from "../output/redact-values.ts";
 import { type DisplayConfig, loadDisplayConfig } from "../project/display-config.ts";
-import {
-  openProject,
-  type ProjectFlags,
-  readComposeFiles,
-  resolveStackName,
-  withProjectFlags,
-} from "../project/open-project.ts";
+import { openProject, type ProjectFlags, readComposeFiles, resolveStackName, withProjectFlags } from "../project/open-project.ts";
 import { choosesProject } from "../project/short-names.ts";
 import { defaultStackHelp, stackAndReleases } from "../project/stack-and-services.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";

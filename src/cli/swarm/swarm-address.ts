@@ -1,8 +1,6 @@
 import type { Command } from "commander";
-import type { AddressJson, AddressSpecJson } from "../../api/wire/swarm-address.ts";
-import { ignoreUnknownRoute } from "../../client/routes/api-error.ts";
-import { pause } from "../../operations/pause.ts";
-import { withRetry } from "../../operations/retry-request.ts";
+import type { AddressSpecJson } from "../../api/wire/swarm-address.ts";
+import { waitForMoves } from "../../operations/nodes/floating-addresses.ts";
 import { invalid, parseDuration } from "../../project/values/values.ts";
 import { type ListingFlags, type OpenSession, printList, type Session } from "../session.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";
@@ -12,9 +10,6 @@ interface AddOptions {
   readonly hookTimeout?: string;
 }
 
-const pollMs = 200;
-/** How long to wait for a move, in addition to the hook's timeout. */
-const moveMs = 60_000;
 const columns = [
   ["ADDRESS", "Address"],
   ["NODE", "Node"],
@@ -55,21 +50,6 @@ export function addAddressCommands(swarm: Command, open: OpenSession): void {
     });
 }
 
-/** Waits until the floating addresses have moved off a drained node. Throws if a move fails. */
-export async function awaitAddressesGone(session: Session, nodeId: string): Promise<void> {
-  const isHere = ({ NodeID, FormerNodeID }: AddressJson) => [NodeID, FormerNodeID].includes(nodeId);
-  // dockerd has no such addresses.
-  const remaining = (await waitForMoves(session, isHere).catch(ignoreUnknownRoute)) ?? [];
-  for (const { Address, NodeID, Hostname, Problem } of remaining) {
-    // The address is assigned to another node, but its move from the local node has not finished.
-    if (NodeID !== nodeId)
-      throw new Error(`address ${Address}: ${Problem || "it is still moving"}`);
-    session.warn(
-      `${Hostname} keeps the address ${Address}, because no other node would serve it better`,
-    );
-  }
-}
-
 async function add(session: Session, ip: string, { hook, hookTimeout }: AddOptions): Promise<void> {
   const HookTimeout =
     hookTimeout === undefined ? undefined : parseDuration("--hook-timeout", hookTimeout);
@@ -101,19 +81,4 @@ async function list(session: Session, options: ListingFlags): Promise<void> {
   printList(session, columns, rows, options);
   for (const { Address, Problem } of all)
     if (Problem) session.warn(`address ${Address}: ${Problem}`);
-}
-
-/** Waits until the selected addresses have finished moving or timed out, and returns them. */
-async function waitForMoves(
-  session: Session,
-  isSelected: (address: AddressJson) => boolean,
-): Promise<AddressJson[]> {
-  const startMs = session.now();
-  const isAwaited = ({ State, HookTimeout = 0 }: AddressJson) =>
-    State === "moving" && session.now() - startMs < moveMs + HookTimeout / 1e6;
-  for (;;) {
-    const all = await withRetry(session, () => session.client.addresses.list());
-    const selected = all.filter(isSelected);
-    if (!selected.some(isAwaited) || !(await pause(session.interrupted, pollMs))) return selected;
-  }
 }

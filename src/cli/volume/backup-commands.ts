@@ -1,13 +1,12 @@
 import type { Command } from "commander";
 import { giveUpHostHelp } from "../../client/text/volume-texts.ts";
 import { backUpVolume } from "../../operations/volumes/back-up-volume.ts";
-import type { RestoreOptions } from "../../operations/volumes/restore-steps.ts";
-import { restoreVolumes } from "../../operations/volumes/restore-volumes.ts";
 import type { OpenSession, WaitFlags } from "../session.ts";
 import { formatHelp } from "../text/list.ts";
 import { fetchPath } from "./fetch-path.ts";
 import { forgetBackups } from "./forget-backups.ts";
 import { type ListBackupsOptions, listBackups } from "./list-backups.ts";
+import { type RestoreFlags, restoreVolumes } from "./restore-command.ts";
 import { type VerifyOptions, verifyVolume } from "./verify-volume.ts";
 
 const atHelp = "a backup's ID, or the last one up to a time, a date or an age";
@@ -22,7 +21,12 @@ export function addBackupCommands(volume: Command, open: OpenSession): void {
     .argument("<volume>")
     .option("-d, --detach", "do not wait for the result")
     .option("-q, --quiet", "print only the backup's ID")
-    .action((name: string, options: WaitFlags) => backUpVolume(open(), name, options));
+    .action(async (name: string, options: WaitFlags) => {
+      const session = open();
+      const id = await backUpVolume(session, name, options);
+      if (options.detach) session.print(name);
+      else if (options.quiet && id !== undefined) session.print(id);
+    });
   volume
     .command("backups")
     .description("List the backups of one volume or of all, oldest first")
@@ -57,7 +61,7 @@ export function addBackupCommands(volume: Command, open: OpenSession): void {
     .option("-y, --yes", "do not ask for confirmation")
     .option("-d, --detach", "do not wait for the result")
     .option("-q, --quiet", "do not show progress")
-    .action((name: string | undefined, options: RestoreOptions) =>
+    .action((name: string | undefined, options: RestoreFlags) =>
       restoreVolumes(open(), name, options),
     );
   volume

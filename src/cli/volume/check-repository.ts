@@ -6,9 +6,9 @@ import type {
 } from "../../api/wire/swarm-repository.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
 import { formatAge, parseTime, shortBackupId } from "../../client/text/units.ts";
+import { timeText } from "../../client/text/volume-texts.ts";
 import { adaptivePollDelay } from "../../operations/pause.ts";
 import { withRetry } from "../../operations/retry-request.ts";
-import { timeText } from "../../operations/volumes/back-up-volume.ts";
 import type { OpenSession, Session } from "../session.ts";
 
 const repairCommand = "skep swarm repository repair";

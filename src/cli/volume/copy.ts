@@ -6,7 +6,6 @@ import { pipeline } from "node:stream/promises";
 import type { Command } from "commander";
 import { errnoCode, invalidArgument } from "../../base/errors.ts";
 import { hasReason, isNotFound } from "../../client/routes/api-error.ts";
-import { parseCopy } from "../../operations/volumes/remove-volumes.ts";
 import { invalid } from "../../project/values/values.ts";
 import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { fullVolumeNames, type NameUse } from "../project/short-names.ts";
@@ -14,6 +13,7 @@ import { relayRun } from "../relay/relay-run.ts";
 import type { OpenSession, Session } from "../session.ts";
 import { CopyProgress } from "./copy-progress.ts";
 import { packPath, sizeOfPath, unpackTo } from "./local-files.ts";
+import { parseCopy } from "./remove-volumes.ts";
 
 interface CopyFlags extends ProjectFlags {
   readonly copy?: string;

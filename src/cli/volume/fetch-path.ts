@@ -10,7 +10,7 @@ import { syncAndRename } from "../../base/atomic-file.ts";
 import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
 import { checkFlagFile } from "../../base/flag-file.ts";
 import { shortBackupId } from "../../client/text/units.ts";
-import { timeText } from "../../operations/volumes/back-up-volume.ts";
+import { timeText } from "../../client/text/volume-texts.ts";
 import type { Session } from "../session.ts";
 import { parseBackupChoice } from "./backup-choice.ts";
 

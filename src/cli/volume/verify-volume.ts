@@ -1,8 +1,8 @@
 import type { BackupStatusJson } from "../../api/wire/volume-backup.ts";
 import { shortBackupId } from "../../client/text/units.ts";
+import { timeText } from "../../client/text/volume-texts.ts";
 import { adaptivePollDelay } from "../../operations/pause.ts";
 import { withRetry } from "../../operations/retry-request.ts";
-import { timeText } from "../../operations/volumes/back-up-volume.ts";
 import type { Session, WaitFlags } from "../session.ts";
 import { parseBackupChoice } from "./backup-choice.ts";
 

@@ -4,11 +4,6 @@ import { failedPrecondition } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
 import { hasStatus, ignoring } from "../../client/routes/api-error.ts";
 import { getVolumes } from "../../operations/stacks/volume-calls.ts";
-import {
-  otherNodesHint,
-  pruneClusterVolumes,
-  removeClusterVolumes,
-} from "../../operations/volumes/remove-volumes.ts";
 import { invalid, parseLabels } from "../../project/values/values.ts";
 import { checkAllExist } from "../input/check-all-exist.ts";
 import { addInspect } from "../output/inspect.ts";
@@ -27,6 +22,7 @@ import { formatHelp } from "../text/list.ts";
 import { addBackupCommands } from "./backup-commands.ts";
 import { addVolumeCopy } from "./copy.ts";
 import { listClusterVolumes } from "./list-volumes.ts";
+import { otherNodesHint, pruneClusterVolumes, removeClusterVolumes } from "./remove-volumes.ts";
 import { addTransferCommands } from "./transfer-commands.ts";
 
 interface CreateOptions {

@@ -122,3 +122,21 @@ export function volumeNotes(volume: ClusterVolumeJson, nowMs: number): string[] 
 export function confirmedQuery({ Backup, Volumes }: RestorePlanJson) {
   return { at: Backup.ID, volumes: Volumes.map(({ ID }) => ID).join(",") };
 }
+
+/** Strips fractional seconds from an API timestamp. The result is valid for `--at`. */
+export function timeText(time: string): string {
+  return time.replace(/\.\d+/, "");
+}
+
+/** One line for each volume that the restore would change. */
+export function planLines({ Backup, Volumes }: RestorePlanJson, nowMs: number): string[] {
+  return Volumes.map(({ ID, Services }) => {
+    const restarts = Services.length > 0 ? `; this restarts ${Services.join(", ")}` : "";
+    return `volume ${ID} gets the backup of ${timeAndAge(Backup.Time, nowMs)}${restarts}`;
+  });
+}
+
+/** Formats a time with its age: "2026-03-01T14:30:00Z (3 hours old)". */
+export function timeAndAge(time: string, nowMs: number): string {
+  return `${timeText(time)} (${elapsedInWords(nowMs - Date.parse(time)).toLowerCase()} old)`;
+}

@@ -1,39 +1,26 @@
-import type { Command } from "commander";
-import { drainLabel, stopsBlocked } from "../../api/syntax/drain-label.ts";
+import { stopsBlocked } from "../../api/syntax/drain-label.ts";
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import { taskReason } from "../../api/wire/reasons.ts";
 import { hasEnded, type TaskJson } from "../../api/wire/task.ts";
-import { withChangeGuardFlags } from "../../cli/input/guard-flags.ts";
-import { objectNames, taskLabel } from "../../cli/output/tasks.ts";
-import { filterQuery, type OpenSession, type Session } from "../../cli/session.ts";
-import { awaitAddressesGone } from "../../cli/swarm/swarm-address.ts";
-import { requireSkepd } from "../../client/connection/require-skepd.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
+import { encodeFilters } from "../../client/routes/filters.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
-import { parseDuration } from "../../project/values/values.ts";
-import type { ChangeGuardFlags } from "../guard/choose-action.ts";
 import { pause } from "../pause.ts";
 import { progressReporter } from "../progress.ts";
 import { withRetry } from "../retry-request.ts";
-import { warnOfLocalData } from "../stacks/find-paths.ts";
+import { objectNames, taskLabel } from "../services/task-labels.ts";
+import { notice, type OperationSession, warning } from "../session.ts";
 import { progressLine } from "../volumes/wait-for-transfer.ts";
 import { waitForRestarts } from "../wait/wait-for-restarts.ts";
-import { guardDrain } from "./guard-drain.ts";
+import { awaitAddressesGone } from "./floating-addresses.ts";
 import { readLeavingVolumes } from "./leaving-volumes.ts";
-import { getNode } from "./node-ref.ts";
-
-interface DrainOptions extends ChangeGuardFlags {
-  wait?: boolean;
-  stopBlocked?: boolean;
-  timeout?: string;
-}
 
 interface DrainWait {
   readonly timeoutMs?: number | undefined;
   /** The timeout used if `timeoutMs` is unset. It is reset while a volume is being transferred. */
   readonly idleMs?: number;
   /**
-   * Advice to print if volumes cannot be moved. Set by commands that handle the remaining volumes themselves, which
+   * Advice to give if volumes cannot be moved. Set by commands that handle the remaining volumes themselves, which
    * also suppresses the warning about unused volumes.
    */
   readonly blockedAdvice?: string;
@@ -46,45 +33,12 @@ const defaultTimeoutMs = 600_000;
 /** How long the leader may take to start a volume move. A blocker that lasts longer is considered permanent. */
 const decisionMs = 3_000;
 
-/** Adds `skep node drain`, which docker does not have. It sets the availability and can wait for the tasks to move. */
-export function addNodeDrain(node: Command, open: OpenSession): void {
-  withChangeGuardFlags(node.command("drain"))
-    .description("Move all tasks, with their volumes, away from a node")
-    .argument("<node>")
-    .option(
-      "-w, --wait",
-      "wait until no task runs on the node, and the services' volumes have left",
-    )
-    .option(
-      "--timeout <duration>",
-      "maximum time to wait (default: 10m, plus the time for moving volumes)",
-    )
-    .option(
-      "--stop-blocked",
-      "stop the tasks whose data cannot move, until the node is active again",
-    )
-    .action(async (name: string, flags: DrainOptions) => {
-      const { wait, timeout, stopBlocked } = flags;
-      const timeoutMs =
-        timeout === undefined ? undefined : parseDuration("--timeout", timeout) / 1e6;
-      const session = open();
-      if (stopBlocked) await requireSkepd(session.client, "--stop-blocked");
-      const nodeId = (await getNode(session, name)).ID;
-      await warnOfLocalData(session, nodeId, name);
-      await guardDrain(session, nodeId, flags);
-      const { ID, Spec, Version } = await getNode(session, name);
-      const Labels = { ...Spec.Labels, [drainLabel.key]: drainLabel.value };
-      const body = { ...Spec, Availability: "drain" as const, ...(stopBlocked && { Labels }) };
-      await session.client.nodes.update(ID, body, { version: Version.Index });
-      if (wait === true)
-        await waitUntilEmpty(session, ID, name, { timeoutMs, awaitsServices: true });
-      else await reportVolumes(session, ID, name);
-      session.print(name);
-    });
-}
-
-/** Prints what will happen to a just-drained node's volumes, without waiting for them to move. */
-export async function reportVolumes(session: Session, nodeId: string, name: string): Promise<void> {
+/** Reports what will happen to a just-drained node's volumes, without waiting for them to move. */
+export async function reportVolumes(
+  session: OperationSession,
+  nodeId: string,
+  name: string,
+): Promise<void> {
   const read = () => withRetry(session, () => readDrainState(session, nodeId));
   let volumes = await read();
   for (let waitedMs = 0; waitedMs < decisionMs; waitedMs += pollMs) {
@@ -92,23 +46,25 @@ export async function reportVolumes(session: Session, nodeId: string, name: stri
     if (!(await pause(session.interrupted, pollMs))) return;
     volumes = await read();
   }
-  for (const volume of volumes.moving) session.print(escapeControl(progressLine(volume)));
+  for (const volume of volumes.moving) session.emit(notice(escapeControl(progressLine(volume))));
   if (volumes.moving.length > 0) {
-    session.print(
-      `Keep ${name} running until its volumes have left: \`skep node drain --wait ${name}\` waits for that.`,
+    session.emit(
+      notice(
+        `Keep ${name} running until its volumes have left: \`skep node drain --wait ${name}\` waits for that.`,
+      ),
     );
   }
   if (volumes.isDown && volumes.running.length + volumes.unconfirmed.length > 0)
-    session.warn(unconfirmedText(name));
-  for (const run of volumes.runs) session.warn(runText(run, name));
-  for (const { Note } of volumes.stuck) session.warn(Note);
+    session.emit(warning(unconfirmedText(name)));
+  for (const run of volumes.runs) session.emit(warning(runText(run, name)));
+  for (const { Note } of volumes.stuck) session.emit(warning(Note));
   warnOfStayingVolumes(session, name, volumes.staying);
   warnOfUnusedVolumes(session, name, volumes.unused);
 }
 
-/** Waits for a drain, and shows its progress. Ctrl-C ends only the waiting. */
+/** Waits for a drain, and reports its progress. Ctrl-C ends only the waiting. */
 export async function waitUntilEmpty(
-  session: Session,
+  session: OperationSession,
   nodeId: string,
   name: string,
   { timeoutMs, idleMs = defaultTimeoutMs, blockedAdvice, awaitsServices }: DrainWait,
@@ -132,7 +88,7 @@ export async function waitUntilEmpty(
     // A "switching" volume has not yet finished changing over to its new copy.
     const isSwitching = arrived.some(({ State }) => State === "switching");
     if (running.length + runs.length + moving.length + stuck.length === 0 && !isSwitching) {
-      if (unconfirmed.length > 0) session.warn(unconfirmedText(name));
+      if (unconfirmed.length > 0) session.emit(warning(unconfirmedText(name)));
       warnOfStayingVolumes(session, name, staying);
       if (blockedAdvice === undefined) warnOfUnusedVolumes(session, name, unused);
       await awaitAddressesGone(session, nodeId);
@@ -161,7 +117,7 @@ export async function waitUntilEmpty(
       );
     }
     if (!(await pause(session.interrupted, pollMs))) {
-      session.print("Operation continuing in background.");
+      session.emit(notice("Operation continuing in background."));
       return;
     }
   }
@@ -171,8 +127,8 @@ export async function waitUntilEmpty(
  * Reads what is left on the node. `stuck` are the volumes and host-path tasks that hold up the drain. With
  * --stop-blocked, blocked volumes count as `staying` instead.
  */
-async function readDrainState(session: Session, nodeId: string) {
-  const filters = filterQuery([], { node: [nodeId] });
+async function readDrainState(session: OperationSession, nodeId: string) {
+  const filters = encodeFilters({ node: [nodeId] });
   const tasks = await session.client.tasks.list({ filters });
   // The node may be removed while this command waits.
   const node = await session.client.nodes.inspect(nodeId).catch(ignoring(404));
@@ -206,7 +162,7 @@ async function readDrainState(session: Session, nodeId: string) {
 }
 
 // A detached command cannot move, since it must not start twice. A drain lets it finish.
-async function detachedRunsOn({ client }: Session, nodeId: string): Promise<string[]> {
+async function detachedRunsOn({ client }: OperationSession, nodeId: string): Promise<string[]> {
   const runs = (await client.jobRuns.list().catch(ignoring(404))) ?? [];
   return runs
     .filter(({ Kind, EndedAt }) => Kind === "detached" && EndedAt === undefined)
@@ -226,27 +182,31 @@ function isBlocked({ State }: { readonly State: string }): boolean {
 }
 
 function warnOfStayingVolumes(
-  session: Session,
+  session: OperationSession,
   name: string,
   staying: readonly ClusterVolumeJson[],
 ): void {
   if (staying.length === 0) return;
-  session.warn(
-    `${name} keeps ${volumesPhrase(staying)}, whose tasks wait for \`skep node update --availability active ${name}\``,
+  session.emit(
+    warning(
+      `${name} keeps ${volumesPhrase(staying)}, whose tasks wait for \`skep node update --availability active ${name}\``,
+    ),
   );
 }
 
 function warnOfUnusedVolumes(
-  session: Session,
+  session: OperationSession,
   name: string,
   unused: readonly ClusterVolumeJson[],
 ): void {
-  for (const { Note } of unused) if (Note) session.warn(Note);
+  for (const { Note } of unused) if (Note) session.emit(warning(Note));
   const unreferenced = unused.filter(({ Note }) => !Note);
   if (unreferenced.length === 0) return;
   const moves = unreferenced.map(({ ID }) => `\n    skep volume move ${ID} NODE`).join("");
-  session.warn(
-    `${name} keeps ${volumesPhrase(unreferenced)}, which no service names\n  To move the data to a node of your choice:${moves}`,
+  session.emit(
+    warning(
+      `${name} keeps ${volumesPhrase(unreferenced)}, which no service names\n  To move the data to a node of your choice:${moves}`,
+    ),
   );
 }
 
@@ -255,9 +215,12 @@ function volumesPhrase(volumes: readonly ClusterVolumeJson[]): string {
 }
 
 // Warns of tasks that had to leave the node and do not fit on any other. Returns the IDs of their services.
-async function warnOfUnplaced(session: Session, services: ReadonlySet<string>): Promise<string[]> {
+async function warnOfUnplaced(
+  session: OperationSession,
+  services: ReadonlySet<string>,
+): Promise<string[]> {
   const tasks = await session.client.tasks.list({
-    filters: filterQuery([], { "desired-state": ["running"] }),
+    filters: encodeFilters({ "desired-state": ["running"] }),
   });
   const unplaced = tasks.filter(
     ({ ServiceID, NodeID, Status }) =>
@@ -266,7 +229,9 @@ async function warnOfUnplaced(session: Session, services: ReadonlySet<string>): 
   if (unplaced.length === 0) return [];
   const names = await objectNames(session);
   for (const task of unplaced) {
-    session.warn(`${taskLabel(task, names.services)} has no node: ${task.Status.Err ?? ""}`);
+    session.emit(
+      warning(`${taskLabel(task, names.services)} has no node: ${task.Status.Err ?? ""}`),
+    );
   }
   return unplaced.map(({ ServiceID = "" }) => ServiceID);
 }

@@ -1,5 +1,5 @@
 import { type ClusterVolumeJson, isTracked } from "../../api/wire/cluster-volume.ts";
-import type { Session } from "../../cli/session.ts";
+import { type OperationSession } from "../session.ts";
 import { listVolumes } from "../stacks/volume-calls.ts";
 
 /** The volumes of a drained node. */
@@ -15,7 +15,7 @@ export interface LeavingVolumes {
 }
 
 export async function readLeavingVolumes(
-  session: Session,
+  session: OperationSession,
   nodeId: string,
 ): Promise<LeavingVolumes> {
   const volumes = await listVolumes(session, { node: [nodeId] });

@@ -1,23 +1,18 @@
-import type { Command } from "commander";
 import { parse } from "yaml";
 import type { NodeJson } from "../../api/wire/node.ts";
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import { isJob, isUp } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
-import { withChangeGuardFlags } from "../../cli/input/guard-flags.ts";
-import { type ProjectFlags, withProjectFlags } from "../../cli/project/open-project.ts";
-import { namesInStack, stackAndServices } from "../../cli/project/stack-and-services.ts";
-import { filterQuery, type OpenSession, type Session } from "../../cli/session.ts";
+import { encodeFilters } from "../../client/routes/filters.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
 import { serviceNameOf } from "../../project/names.ts";
 import type { ChangeGuardFlags } from "../guard/choose-action.ts";
 import { guardShutdown } from "../guard/guarded-writes.ts";
 import { pause } from "../pause.ts";
 import { progressReporter } from "../progress.ts";
-import { defaultTimeout, gracePeriodsOf, parseWaitTimeout } from "../releases/submit.ts";
 import { withRetry } from "../retry-request.ts";
+import { type OperationSession, warning } from "../session.ts";
 import { getRelease, listReleases } from "../stacks/release-calls.ts";
-import { listStackServices } from "../stacks/stack-state.ts";
 import {
   awaitOutcome,
   type Observation,
@@ -25,40 +20,78 @@ import {
   type WaitLimits,
 } from "../wait/await-outcome.ts";
 import { convergenceOf } from "../wait/convergence.ts";
-import type { ChangeState } from "../wait/outcome.ts";
+import type { ChangeState, GracePeriods } from "../wait/outcome.ts";
 import { isOnlyOnDownNodes, tasksByNode, warnOfUnreachable } from "../wait/unconfirmed-stops.ts";
 import { startOutcome } from "./start-outcome.ts";
 
 type Verb = "stop" | "start";
 
-interface Flags extends ProjectFlags, ChangeGuardFlags {
+export interface StopOrStartOptions extends ChangeGuardFlags {
   readonly detach?: boolean;
-  readonly waitTimeout?: string;
+  readonly timeoutMs: number;
+  readonly graceMs: GracePeriods;
+}
+
+/** The leader has accepted the stop or start of a service. */
+export interface SwitchEvent {
+  readonly kind: "service-switched";
+  readonly name: string;
+}
+
+export interface StopOrStartResult {
+  /** The services that did not stop or start. */
+  readonly unfinished: readonly string[];
+  readonly isTimedOut: boolean;
 }
 
 const reactionMs = 200;
-const descriptions = {
-  stop: "Stop the tasks of a stack; its services, releases, logs and data stay",
-  start: "Start the services that `stack stop` has stopped",
-};
 
-/** Adds `skep stack stop` and `start`. */
-export function addStopAndStart(stack: Command, open: OpenSession): void {
-  for (const verb of ["stop", "start"] as const) {
-    const command = stack
-      .command(verb)
-      .description(descriptions[verb])
-      .argument("[name...]", "services of the project; or a stack, and services of that")
-      .option("-d, --detach", "do not wait, and so ignore the order of depends_on")
-      .option(
-        "--wait-timeout <duration>",
-        `maximum time to wait for the services (default: ${defaultTimeout})`,
-      );
-    if (verb === "stop") withChangeGuardFlags(command);
-    withProjectFlags(command).action((words: string[], flags: Flags) =>
-      stopOrStart(open(), verb, words, flags),
-    );
+/** Stops or starts the `chosen` services of a stack in the order of depends_on. */
+export async function stopOrStart(
+  session: OperationSession<SwitchEvent>,
+  verb: Verb,
+  stack: string,
+  chosen: readonly string[],
+  { timeoutMs, graceMs, ...flags }: StopOrStartOptions,
+): Promise<StopOrStartResult> {
+  const currentRelease = (await listReleases(session, stack)).find(
+    ({ State }) => State === "deployed",
+  );
+  const dependencies = await dependenciesIn(session, stack, currentRelease);
+  const groups = startOrder([...new Set(chosen)], dependencies);
+  const awaited = await awaitedServices(session, currentRelease, verb === "start" ? chosen : []);
+  const extras =
+    verb === "stop"
+      ? await guardShutdown(session, flags, async () => ({ StoppedServices: chosen }))
+      : {};
+  const untilMs = session.now() + timeoutMs;
+  const limits = { untilMs, graceMs };
+  const unfinished: string[] = [];
+  const skipped: string[] = [];
+  const isBlocking = (name: string) =>
+    skipped.includes(name) ||
+    (awaited.has(name) && unfinished.includes(name) && !session.interrupted.aborted);
+  // After Ctrl-C or the timeout, the remaining services are handled without waiting, so that the stack is not left half
+  // stopped. However, a migration that fails or times out keeps its dependants stopped.
+  for (const candidates of verb === "start" ? groups : groups.reverse()) {
+    skipped.push(...candidates.filter((name) => dependencies.get(name)?.some(isBlocking)));
+    const group = candidates.filter((name) => !skipped.includes(name));
+    for (const name of group) {
+      const post = () => session.client.services[verb](name, extras);
+      await withRetry(session, post);
+      session.emit({ kind: "service-switched", name });
+    }
+    for (const name of flags.detach ? [] : group) {
+      if (!(await waitFor(session, verb, name, limits, awaited.get(name)))) unfinished.push(name);
+    }
   }
+  if (skipped.length > 0)
+    session.emit(
+      warning(
+        `${skipped.join(", ")} did not start, because a service that must complete first has not; to start anyway, run \`skep stack start ${stack} ${skipped.join(" ")}\``,
+      ),
+    );
+  return { unfinished, isTimedOut: session.now() > untilMs };
 }
 
 /** Sorts names into groups that depend only on earlier groups. Cycles are broken arbitrarily. */
@@ -80,61 +113,9 @@ export function startOrder(
     .map((depth) => names.filter((name) => depthOf(name) === depth));
 }
 
-async function stopOrStart(
-  session: Session,
-  verb: Verb,
-  words: string[],
-  flags: Flags,
-): Promise<void> {
-  const timeoutMs = parseWaitTimeout(flags) / 1e6;
-  const { stack, names } = await stackAndServices(session, words, flags, "change");
-  const all = (await listStackServices(session, stack)).map(({ Spec }) => Spec.Name);
-  const chosen = namesInStack(stack, names.length > 0 ? names : all, all);
-  const currentRelease = (await listReleases(session, stack)).find(
-    ({ State }) => State === "deployed",
-  );
-  const dependencies = await dependenciesIn(session, stack, currentRelease);
-  const groups = startOrder([...new Set(chosen)], dependencies);
-  const awaited = await awaitedServices(session, currentRelease, verb === "start" ? chosen : []);
-  const extras =
-    verb === "stop"
-      ? await guardShutdown(session, flags, async () => ({ StoppedServices: chosen }))
-      : {};
-  const untilMs = session.now() + timeoutMs;
-  const limits = { untilMs, graceMs: gracePeriodsOf(flags) };
-  const unfinished: string[] = [];
-  const skipped: string[] = [];
-  const isBlocking = (name: string) =>
-    skipped.includes(name) ||
-    (awaited.has(name) && unfinished.includes(name) && !session.interrupted.aborted);
-  session.setUnfinished?.(`run the command again to ${verb} the rest`);
-  // After Ctrl-C or the timeout, the remaining services are handled without waiting, so that the stack is not left half
-  // stopped. However, a migration that fails or times out keeps its dependants stopped.
-  for (const candidates of verb === "start" ? groups : groups.reverse()) {
-    skipped.push(...candidates.filter((name) => dependencies.get(name)?.some(isBlocking)));
-    const group = candidates.filter((name) => !skipped.includes(name));
-    for (const name of group) {
-      const post = () => session.client.services[verb](name, extras);
-      await withRetry(session, post);
-      session.print(`${verb === "stop" ? "Stopping" : "Starting"} service ${name}`);
-    }
-    for (const name of flags.detach ? [] : group) {
-      if (!(await waitFor(session, verb, name, limits, awaited.get(name)))) unfinished.push(name);
-    }
-  }
-  if (skipped.length > 0)
-    session.warn(
-      `${skipped.join(", ")} did not start, because a service that must complete first has not; to start anyway, run \`skep stack start ${stack} ${skipped.join(" ")}\``,
-    );
-  if (unfinished.length === 0 || session.interrupted.aborted) return;
-  const hint = `see \`skep stack ps ${stack}\` and \`skep stack logs ${stack}\``;
-  const when = session.now() > untilMs ? ` within ${flags.waitTimeout ?? defaultTimeout}` : "";
-  throw new Error(`${unfinished.join(", ")} did not ${verb}${when}; ${hint}`);
-}
-
 /** The services that must complete before `chosen` services start, each with its existing task IDs. */
 async function awaitedServices(
-  { client }: Session,
+  { client }: OperationSession,
   currentRelease: ReleaseJson | undefined,
   chosen: readonly string[],
 ): Promise<Map<string, string[]>> {
@@ -147,7 +128,7 @@ async function awaitedServices(
       awaited.has(Service)
     )
       continue;
-    const tasks = await client.tasks.list({ filters: filterQuery([], { service: [Service] }) });
+    const tasks = await client.tasks.list({ filters: encodeFilters({ service: [Service] }) });
     awaited.set(
       Service,
       tasks.map(({ ID }) => ID),
@@ -158,7 +139,7 @@ async function awaitedServices(
 
 // Reads depends_on from the release's compose file, because its steps record only dependencies with a condition.
 async function dependenciesIn(
-  session: Session,
+  session: OperationSession,
   stack: string,
   currentRelease: ReleaseJson | undefined,
 ): Promise<Map<string, string[]>> {
@@ -177,7 +158,7 @@ async function dependenciesIn(
 // Resolves with whether the service stopped or started in time. `previousTaskIds` is set for a service that must run to
 // completion.
 async function waitFor(
-  session: Session,
+  session: OperationSession,
   verb: Verb,
   name: string,
   limits: WaitLimits,
@@ -188,7 +169,7 @@ async function waitFor(
   const observe = async (): Promise<Observation<undefined>> => {
     const [service, tasks, nodes] = await Promise.all([
       client.services.inspect(name, { status: true }),
-      client.tasks.list({ filters: filterQuery([], { service: [name] }) }),
+      client.tasks.list({ filters: encodeFilters({ service: [name] }) }),
       client.nodes.list(),
     ]);
     const wasReverted = verb === "stop" ? !service.Stopped : service.Stopped;
@@ -218,11 +199,16 @@ async function waitFor(
   const { outcome } = await awaitOutcome(session, observe, limits);
   if (outcome?.kind !== "blocked") return outcome?.kind === "serving";
   if (outcome.part === "routes") return true;
-  for (const cause of outcome.causes) session.warn(escapeControl(cause));
+  for (const cause of outcome.causes) session.emit(warning(escapeControl(cause)));
   return false;
 }
 
-function hasStopped(session: Session, name: string, tasks: TaskJson[], nodes: NodeJson[]): boolean {
+function hasStopped(
+  session: OperationSession,
+  name: string,
+  tasks: TaskJson[],
+  nodes: NodeJson[],
+): boolean {
   const remainingByNode = tasksByNode(tasks, nodes);
   if (!isOnlyOnDownNodes(remainingByNode)) return false;
   warnOfUnreachable(session, `service ${name}`, remainingByNode);

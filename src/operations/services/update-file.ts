@@ -1,25 +1,28 @@
 import { isJob } from "../../api/wire/service.ts";
-import { formatUserError, type Session, type WaitFlags } from "../../cli/session.ts";
+import { errorMessage } from "../../base/errors.ts";
 import type { ChangeGuardFlags } from "../guard/choose-action.ts";
 import { guardedWrite } from "../guard/guarded-writes.ts";
-import { awaitRoutes } from "../wait/await-outcome.ts";
+import { notice, type OperationSession, warning } from "../session.ts";
+import { awaitRoutes, type WaitChoice } from "../wait/await-outcome.ts";
 import { waitForService } from "../wait/wait.ts";
 
-/** Runs `secret update` and `config update`. Rejects if the update of a service was paused or rolled back. */
+/** Gives a secret or config a new version. Rejects if the update of a service was paused or rolled back. */
 export async function updateFile(
-  session: Session,
+  session: OperationSession,
   noun: "secret" | "config",
   name: string,
-  read: () => Promise<Buffer>,
-  { detach = false, quiet = false, ...flags }: WaitFlags & ChangeGuardFlags,
+  data: Buffer,
+  { detach = false, quiet = false, ...flags }: WaitChoice & ChangeGuardFlags,
 ): Promise<void> {
   const { client } = session;
-  const body = { Data: (await read()).toString("base64") };
+  const body = { Data: data.toString("base64") };
   const { Changed, UpdatedServices, Warnings } = await guardedWrite(session, flags, (extras) =>
     client[`${noun}s`].addVersion(name, body, extras),
   );
-  session.print(`${noun} ${name} ${Changed ? "has a new version" : "has this content already"}`);
-  for (const warning of Warnings) session.warn(warning);
+  session.emit(
+    notice(`${noun} ${name} ${Changed ? "has a new version" : "has this content already"}`),
+  );
+  for (const text of Warnings) session.emit(warning(text));
   // A route's login or error page changes without an update of its service.
   const option = noun === "secret" ? "login=" : "error-page=";
   if (Changed && !detach)
@@ -28,13 +31,15 @@ export async function updateFile(
   for (const service of UpdatedServices) {
     const { Spec, AwaitsRun } = await client.services.inspect(service);
     if (isJob(Spec) || AwaitsRun) {
-      session.print(`${isJob(Spec) ? "Job" : "Service"} ${service} has it from its next run on`);
+      session.emit(
+        notice(`${isJob(Spec) ? "Job" : "Service"} ${service} has it from its next run on`),
+      );
       continue;
     }
-    session.print(`Updating service ${service}`);
+    session.emit(notice(`Updating service ${service}`));
     if (detach || session.interrupted.aborted) continue;
     await waitForService(session, service, { quiet }).catch((error: unknown) =>
-      problems.push(`service ${service}: ${formatUserError(error)}`),
+      problems.push(`service ${service}: ${errorMessage(error)}`),
     );
   }
   if (problems.length === 0) return;

@@ -1,21 +1,22 @@
-import type { Session, WaitFlags } from "../../cli/session.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
 import { shortBackupId } from "../../client/text/units.ts";
-import { backupProgressText } from "../../client/text/volume-texts.ts";
+import { backupProgressText, timeText } from "../../client/text/volume-texts.ts";
 import { adaptivePollDelay } from "../pause.ts";
 import { progressReporter } from "../progress.ts";
 import { withRetry } from "../retry-request.ts";
+import { notice, type OperationSession, warning } from "../session.ts";
+import { type WaitChoice } from "../wait/await-outcome.ts";
 
 const pollMs = 300;
 
-/** Runs `volume backup`. Ctrl-C ends only the waiting. */
+/** Backs a volume up, and resolves with the backup's short ID if it has waited for it. Ctrl-C ends only the waiting. */
 export async function backUpVolume(
-  session: Session,
+  session: OperationSession,
   name: string,
-  { detach, quiet }: WaitFlags,
-): Promise<void> {
+  { detach, quiet }: WaitChoice,
+): Promise<string | undefined> {
   const { ID } = await session.client.backups.start(name);
-  if (detach === true) return session.print(name);
+  if (detach === true) return undefined;
   const showProgress = progressReporter(session);
   const pause = adaptivePollDelay(session.interrupted, pollMs);
   do {
@@ -27,19 +28,17 @@ export async function backUpVolume(
       }
       const id = shortBackupId(Last.ID);
       const paused = `its containers paused for ${(Last.Pause / 1e9).toFixed(1)} s`;
-      if (quiet === true) session.print(id);
-      else showProgress([`volume ${name}: backup ${id} shows ${timeText(Last.Time)}; ${paused}`]);
-      if (Last.Warning !== "") session.warn(escapeControl(Last.Warning));
-      return;
+      if (quiet !== true)
+        showProgress([`volume ${name}: backup ${id} shows ${timeText(Last.Time)}; ${paused}`]);
+      if (Last.Warning !== "") session.emit(warning(escapeControl(Last.Warning)));
+      return id;
     }
     if (quiet !== true) showProgress([`volume ${name}: ${backupProgressText(Running)}`]);
   } while (await pause());
-  session.print(
-    `\nOperation continuing in background.\nUse \`skep volume backups ${name}\` to check progress.`,
+  session.emit(
+    notice(
+      `\nOperation continuing in background.\nUse \`skep volume backups ${name}\` to check progress.`,
+    ),
   );
-}
-
-/** Strips fractional seconds from an API timestamp. The result is valid for `--at`. */
-export function timeText(time: string): string {
-  return time.replace(/\.\d+/, "");
+  return undefined;
 }

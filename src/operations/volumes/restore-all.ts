@@ -1,9 +1,9 @@
 import type { TransferStartedJson } from "../../api/wire/cluster-volume.ts";
 import { errorMessage } from "../../base/errors.ts";
-import { formatUserError, type Session } from "../../cli/session.ts";
 import { hasReason } from "../../client/routes/api-error.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
 import { invalid } from "../../project/values/values.ts";
+import { notice, type OperationSession, warning } from "../session.ts";
 import { hostPathDatabaseTexts, lostVolumesInOrder, noBackupText } from "./lost-volumes.ts";
 import {
   type Attempt,
@@ -14,9 +14,9 @@ import {
 } from "./restore-steps.ts";
 import { waitForTransfer, waitForUsers } from "./wait-for-transfer.ts";
 
-/** Runs `volume restore --all`. Continues past failures, and throws all errors at the end. */
+/** Restores every volume whose node or data is gone. Continues past failures, and throws all errors at the end. */
 export async function restoreAllLost(
-  session: Session,
+  session: OperationSession,
   query: Restore["query"],
   options: RestoreOptions,
 ): Promise<void> {
@@ -24,20 +24,23 @@ export async function restoreAllLost(
   if (query.at !== undefined && !query.at.includes(":")) {
     throw invalid("--at", query.at, "a time, because an ID names the backup of only one volume");
   }
-  const lost = lostVolumesInOrder(await session.client.clusterVolumes.list(), options.giveUpHost);
+  const lost = lostVolumesInOrder(
+    await session.client.clusterVolumes.list(),
+    query.giveUpHost === 1,
+  );
   if (lost.length === 0 && options.quiet !== true) {
-    session.print("no volume needs a restore: none is unreachable or lost");
+    session.emit(notice("no volume needs a restore: none is unreachable or lost"));
   }
   for (const text of hostPathDatabaseTexts(await session.client.services.list()))
-    session.warn(escapeControl(text));
+    session.emit(warning(escapeControl(text)));
   const problems: string[] = [];
   const attempt: Attempt = (name, step) =>
     step().catch((error: unknown) => {
       const volume = hasReason(error, "no-backup") && lost.find(({ ID }) => ID === name);
       const reason = errorMessage(error);
-      if (!volume) problems.push(formatUserError(error));
+      if (!volume) problems.push(errorMessage(error));
       else if (volume.Users.length > 0) problems.push(noBackupText(volume, reason));
-      else session.warn(escapeControl(noBackupText(volume, reason)));
+      else session.emit(warning(escapeControl(noBackupText(volume, reason))));
     });
   const requested = lost.map(({ ID }) => ({ name: ID, query }));
   const restores = await confirmRestores(session, requested, options, attempt);
@@ -55,7 +58,7 @@ export async function restoreAllLost(
 // Starts all restores before it waits for any, so that the nodes work in parallel. The leader queues those of one node in
 // this order. Resolves with the users of the restored volumes.
 async function restoreTogether(
-  session: Session,
+  session: OperationSession,
   restores: readonly Restore[],
   options: RestoreOptions,
   attempt: Attempt,

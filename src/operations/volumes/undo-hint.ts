@@ -1,12 +1,13 @@
 import type { StaleCopyJson } from "../../api/wire/cluster-volume.ts";
-import type { Session, WaitFlags } from "../../cli/session.ts";
+import { notice, type OperationSession } from "../session.ts";
 import { getVolumes } from "../stacks/volume-calls.ts";
+import { type WaitChoice } from "../wait/await-outcome.ts";
 
-/** Runs `replace`, which replaces a volume's data, then prints the command that brings the previous data back. */
+/** Runs `replace`, which replaces a volume's data, then names the command that brings the previous data back. */
 export async function withUndoHint(
-  session: Session,
+  session: OperationSession,
   id: string,
-  { quiet, detach }: WaitFlags,
+  { quiet, detach }: WaitChoice,
   replace: () => Promise<void>,
 ): Promise<void> {
   if (quiet || detach) return await replace();
@@ -17,13 +18,15 @@ export async function withUndoHint(
     (copy) => !before.some((other) => other.ID === copy.ID),
   );
   if (previous)
-    session.print(
-      `the former data is set aside; \`skep volume use ${id} ${previous.Hostname} --copy ${previous.ID}\` returns to it`,
+    session.emit(
+      notice(
+        `the former data is set aside; \`skep volume use ${id} ${previous.Hostname} --copy ${previous.ID}\` returns to it`,
+      ),
     );
 }
 
 // Best effort: the volume may not exist yet, and a hint must not fail the command.
-async function staleCopiesOf(session: Session, id: string): Promise<StaleCopyJson[]> {
+async function staleCopiesOf(session: OperationSession, id: string): Promise<StaleCopyJson[]> {
   const volumes = await getVolumes(session, id).catch(() => []);
   return volumes.find(({ ID }) => ID === id)?.StaleCopies ?? [];
 }

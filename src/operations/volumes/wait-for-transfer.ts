@@ -1,7 +1,7 @@
 import type { ClusterVolumeJson, TransferStartedJson } from "../../api/wire/cluster-volume.ts";
-import type { Session } from "../../cli/session.ts";
 import { transferText } from "../../client/text/volume-texts.ts";
 import { progressReporter } from "../progress.ts";
+import { notice, type OperationSession } from "../session.ts";
 import { awaitOutcome } from "../wait/await-outcome.ts";
 import type { ChangeState } from "../wait/outcome.ts";
 import { waitForRestarts } from "../wait/wait-for-restarts.ts";
@@ -10,11 +10,11 @@ import { waitForRestarts } from "../wait/wait-for-restarts.ts";
 export type TransferOutcome = "waiting" | "done" | { readonly failed: string };
 
 /**
- * Shows progress until the volumes are active on the target node, and resolves with the names of their users. Rejects
+ * Reports progress until the volumes are active on the target node, and resolves with the names of their users. Rejects
  * with the reason if the transfer was rolled back. Ctrl-C stops only the waiting.
  */
 export async function waitForTransfer(
-  session: Session,
+  session: OperationSession,
   { TransferID, Volumes }: TransferStartedJson,
   { quiet = false }: { readonly quiet?: boolean } = {},
 ): Promise<string[]> {
@@ -37,15 +37,17 @@ export async function waitForTransfer(
   const { outcome, value: volumes } = await awaitOutcome(session, observe);
   if (outcome?.kind === "failed") throw new Error(outcome.message);
   if (outcome !== undefined) return volumes.flatMap(({ Users }) => Users);
-  session.print(
-    "\nOperation continuing in background.\nUse `skep volume ls --cluster` to check progress.",
+  session.emit(
+    notice(
+      "\nOperation continuing in background.\nUse `skep volume ls --cluster` to check progress.",
+    ),
   );
   return [];
 }
 
 /** Waits until the services among `users` run again, and warns about those that do not. */
 export async function waitForUsers(
-  session: Session,
+  session: OperationSession,
   users: readonly string[],
   options: { readonly quiet?: boolean },
 ): Promise<void> {

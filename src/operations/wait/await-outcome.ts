@@ -29,6 +29,12 @@ export interface Observation<T> {
   readonly value: T;
 }
 
+/** Whether an operation waits for its result, and reports progress meanwhile. */
+export interface WaitChoice {
+  readonly detach?: boolean;
+  readonly quiet?: boolean;
+}
+
 export interface WaitLimits {
   readonly graceMs?: GracePeriods;
   /** When to stop waiting for the change, on the session's clock. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { ClusterVolumeJson, TransferJson } from "../../../src/api/wire/cluster-volume.ts";
-import { noNames, taskNotes, taskRows } from "../../../src/cli/output/tasks.ts";
+import { taskNotes, taskRows } from "../../../src/cli/output/tasks.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import {
   backupText,
@@ -11,6 +11,7 @@ import {
 } from "../../../src/client/text/volume-texts.ts";
 import { leavingVolumes } from "../../../src/operations/nodes/leaving-volumes.ts";
 import { progressReporter } from "../../../src/operations/progress.ts";
+import { noNames } from "../../../src/operations/services/task-labels.ts";
 import { transferOutcome } from "../../../src/operations/volumes/wait-for-transfer.ts";
 import { wireTask } from "../../support/console/wire-objects.ts";
 import { aSession } from "../../support/fakes/session.ts";
