@@ -53,3 +53,8 @@ export interface TaskJson extends ObjectJson {
 export function hasEnded({ Status: { State = "new" } }: TaskJson): boolean {
   return ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"].includes(State);
 }
+
+/** Whether the task may have a container. A global service's task has a NodeID even before it is dispatched. */
+export function mayRun(task: TaskJson): boolean {
+  return !hasEnded(task) && !["new", "pending"].includes(task.Status.State ?? "new");
+}

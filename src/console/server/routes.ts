@@ -1,8 +1,8 @@
+import { nodeRoutes } from "./node-routes.ts";
 import { followApi } from "./proxy.ts";
 import { releaseDiff, rollBackStack, undoRelease } from "./release-routes.ts";
-import { rollbackDiff } from "./rollback-diff.ts";
 import type { JsonRoute, SocketRoute } from "./route.ts";
-import { changeImage } from "./service-image.ts";
+import { serviceRoutes } from "./service-routes.ts";
 import {
   deployDraft,
   fileText,
@@ -11,15 +11,17 @@ import {
   stackText,
 } from "./stack-routes.ts";
 import { serveTerminal } from "./terminal.ts";
+import { volumeRoutes } from "./volume-routes.ts";
 
 /** The POST requests that the console answers itself, by path. */
 export const jsonRoutes: Readonly<Record<string, JsonRoute>> = {
+  ...nodeRoutes,
+  ...serviceRoutes,
+  ...volumeRoutes,
   "/console/file-text": fileText,
   "/console/release/diff": releaseDiff,
   "/console/release/rollback": rollBackStack,
   "/console/release/undo": undoRelease,
-  "/console/rollback-diff": rollbackDiff,
-  "/console/service-image": changeImage,
   "/console/stack/preview": previewDraft,
   "/console/stack/remove": removeNamedStack,
   "/console/stack/text": stackText,

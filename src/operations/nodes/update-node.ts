@@ -27,15 +27,16 @@ export interface NodeChange extends ChangeGuardFlags {
 /** A node's version also changes with its status. After this many conflicts, the update fails. */
 const attemptsMax = 4;
 
-/** Changes a node, and resolves with it as it was before. A dry run only reports what a drain would harm. */
+/** Changes a node. A dry run only reports what a drain would harm. */
 export async function updateNode(
   session: OperationSession,
-  name: string,
+  ref: string,
   change: NodeChange,
-): Promise<NodeJson> {
+): Promise<void> {
   const { availability, role, stopBlocked, timeoutMs } = change;
   if (stopBlocked) await requireSkepd(session.client, "--stop-blocked");
-  const node = await getNode(session, name);
+  const node = await getNode(session, ref);
+  const name = ref === node.ID ? await displayName(session, node) : ref;
   if (availability === "drain") {
     await warnOfLocalData(session, node.ID, name);
     await guardDrain(session, node.ID, change);
@@ -43,11 +44,10 @@ export async function updateNode(
   if (!change.dryRun) await writeSpec(session, node.ID, change);
   const caveat = role && roleCaveat(node, name, role);
   if (caveat) session.emit(warning(caveat));
-  if (availability !== "drain" || change.dryRun) return node;
+  if (availability !== "drain" || change.dryRun) return;
   if (change.wait)
     await waitUntilEmpty(session, node.ID, name, { timeoutMs, awaitsServices: true });
   else await reportVolumes(session, node.ID, name);
-  return node;
 }
 
 /** Removes a node. `force` removes one that is up, or that has the only copy of a volume. */
@@ -65,7 +65,7 @@ export function isPromotionDeferred({ Status, ManagerStatus }: NodeJson): boolea
 }
 
 /** Says why the node does not have the role at once. */
-export function roleCaveat(
+function roleCaveat(
   node: NodeJson,
   name: string,
   role: NonNullable<NodeSpecJson["Role"]>,
@@ -78,7 +78,7 @@ export function roleCaveat(
 }
 
 /** The spec after the change. Throws INVALID_ARGUMENT for the removal of a label that the node lacks. */
-export function changedSpec(spec: NodeSpecJson, change: NodeChange): NodeSpecJson {
+function changedSpec(spec: NodeSpecJson, change: NodeChange): NodeSpecJson {
   const { addedLabels, removedLabels = [], stopBlocked, role, availability } = change;
   const Labels: Record<string, string> = {
     ...spec.Labels,
@@ -108,4 +108,13 @@ async function writeSpec(session: OperationSession, id: string, change: NodeChan
   await retry(write, {
     when: (error) => hasReason(error, "out-of-date") && attempts < attemptsMax,
   });
+}
+
+// Messages advise commands with this name, so a hostname that two nodes share does not do.
+async function displayName({ client }: OperationSession, node: NodeJson): Promise<string> {
+  const { Hostname } = node.Description;
+  const namesakes = (await client.nodes.list()).filter(
+    (other) => other.Description.Hostname === Hostname,
+  );
+  return Hostname && namesakes.length === 1 ? Hostname : node.ID;
 }

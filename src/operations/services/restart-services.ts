@@ -1,12 +1,11 @@
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { temporaryRunIn } from "../../api/syntax/temporary-label.ts";
-import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
+import { isJob, type ServiceJson, type ServiceSpecJson } from "../../api/wire/service.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { byText } from "../../base/lists.ts";
 import { Interrupted, type OperationSession } from "../session.ts";
 import { listReleases, throwIfReleaseInProgress } from "../stacks/release-calls.ts";
 import { listServicesWithStatus } from "../stacks/stack-state.ts";
-import { isJob } from "../wait/evaluate-service.ts";
 import type { ServiceSession } from "./service-event.ts";
 import { updateService, type WriteOptions } from "./write-service.ts";
 

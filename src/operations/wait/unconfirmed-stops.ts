@@ -1,6 +1,6 @@
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
-import { hasEnded, type TaskJson } from "../../api/wire/task.ts";
+import { mayRun, type TaskJson } from "../../api/wire/task.ts";
 import { byText } from "../../base/lists.ts";
 import type { RequestExtras } from "../../client/routes/caller.ts";
 import { encodeFilters, type Filters } from "../../client/routes/filters.ts";
@@ -142,9 +142,4 @@ function readTasks({ client }: OperationSession, filters: Filters): Promise<Task
 
 function stackFilters(name: string): Filters {
   return { label: [`${stackLabel}=${name}`] };
-}
-
-// A global service's task has a NodeID before it is dispatched, so new and pending tasks are excluded.
-function mayRun(task: TaskJson): boolean {
-  return !hasEnded(task) && !["new", "pending"].includes(task.Status.State ?? "new");
 }

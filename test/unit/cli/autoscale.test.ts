@@ -11,6 +11,8 @@ import { desiredReplicas } from "../../../src/model/service-mode.ts";
 import { applyScaleDecision } from "../../../src/platform/monitoring/manager/autoscaler/scale-service.ts";
 import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
 import { tempFolder } from "../../support/folders.ts";
+import { previewRollback } from "../../../src/operations/services/revisions.ts";
+import { aSession } from "../../support/fakes/session.ts";
 
 describe("commands for autoscaled services", () => {
   let daemon: ControlDaemon;
@@ -39,11 +41,9 @@ describe("commands for autoscaled services", () => {
     await skep("service create -d --name b --autoscale max=20,cpu=70 busybox");
     await skep("service update -d --env-add A=1 b");
     await autoscale("b", 7);
-    const preview = await rollbackDiff({
-      client: new ApiClient(daemon.address),
-      body: { id: "b" },
-    });
-    assert.equal(preview.trim(), '- environment.A: "1"');
+    const session = aSession({ client: new ApiClient(daemon.address) });
+    const { diff } = await previewRollback(session, "b", undefined);
+    assert.equal(diff.trim(), '- environment.A: "1"');
     await skep("service rollback -d b");
     assert.deepEqual([env(), replicas("b")], [[], 7]);
     await autoscale("b", 9);

@@ -1,10 +1,10 @@
 import type { NodeJson, NodeSpecJson } from "../../../api/wire/node.ts";
-import { api } from "../api/daemon.ts";
+import { callConsole } from "../api/client.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
 import { navigate } from "../navigation/location.ts";
 import { nodeName } from "../state/cluster.ts";
 import { useCluster } from "../state/live.ts";
-import { updateNode } from "./update-node.ts";
+import { DrainButton } from "./drain-button.tsx";
 
 interface Change {
   readonly label: string;
@@ -19,13 +19,6 @@ const changes: readonly Change[] = [
     label: "Pause",
     spec: { Availability: "pause" },
     effect: "The node keeps its tasks, but gets no new ones.",
-  },
-  {
-    label: "Drain",
-    spec: { Availability: "drain" },
-    effect:
-      "The node's tasks stop, and replicated services start them on other nodes. A task with a volume runs on until its data has been copied.",
-    danger: true,
   },
   {
     label: "Promote",
@@ -50,15 +43,27 @@ export function NodeActions({ node }: { readonly node: NodeJson }) {
   );
   return (
     <>
+      <DrainButton node={node} />
       {possible.map(({ spec, effect, ...button }) => (
         <ConfirmButton
           key={button.label}
           {...button}
           needs={["node.update"]}
           title={`${button.label} ${nodeName(node)}?`}
-          action={() => updateNode(ID, () => spec)}
+          action={() =>
+            callConsole("/console/node/update", {
+              id: ID,
+              role: spec.Role,
+              availability: spec.Availability,
+            })
+          }
         >
           <p>{effect}</p>
+          {spec.Role === "manager" && node.Status.State !== "ready" && (
+            <p class="notice busy">
+              It is {node.Status.State}, so this takes effect only when it is back.
+            </p>
+          )}
           {isConnected && spec.Role === "worker" && (
             <p class="notice busy">
               The console is connected to this node. You will have to start it again with another
@@ -73,7 +78,9 @@ export function NodeActions({ node }: { readonly node: NodeJson }) {
           needs={["node.remove"]}
           title={`Remove ${nodeName(node)}?`}
           danger
-          action={() => api.nodes.remove(ID).then(() => navigate("nodes"))}
+          action={() =>
+            callConsole("/console/node/remove", { id: ID }).then(() => navigate("nodes"))
+          }
         >
           <p>To return, the host will have to join the swarm again.</p>
         </ConfirmButton>

@@ -1,26 +1,26 @@
 import { useState } from "preact/hooks";
 import type { NodeJson } from "../../../api/wire/node.ts";
+import { callConsole } from "../api/client.ts";
 import { Allowed } from "../components/allowed.tsx";
 import { ConfirmButton } from "../components/dialog.tsx";
 import { Card, ErrorNotice } from "../components/page.tsx";
 import { Table } from "../components/table.tsx";
 import { useAction } from "../state/use-action.ts";
-import { updateNode } from "./update-node.ts";
 
 /** Lists, sets and removes the labels of a node. */
 export function NodeLabels({ node }: { readonly node: NodeJson }) {
   const [text, setText] = useState("");
   const { error, run } = useAction();
   const labels = Object.entries(node.Spec.Labels);
+  const update = (change: object) =>
+    callConsole("/console/node/update", { id: node.ID, ...change });
   const set = async (): Promise<void> => {
     const [, key, value = ""] = /^([^=\s]+)(?:\s*=\s*(.*))?$/.exec(text.trim()) ?? [];
     if (key === undefined) throw new Error("Write the label as key=value, such as zone=east.");
-    await updateNode(node.ID, ({ Labels }) => ({ Labels: { ...Labels, [key]: value } }));
+    await update({ labelAdd: `${key}=${value}` });
     // Clear the field, unless the user has typed something else meanwhile.
     setText((typed) => (typed === text ? "" : typed));
   };
-  const remove = (key: string): Promise<void> =>
-    updateNode(node.ID, ({ Labels: { [key]: _removed, ...Labels } }) => ({ Labels }));
   const form = (
     <form
       class="row"
@@ -61,7 +61,7 @@ export function NodeLabels({ node }: { readonly node: NodeJson }) {
                 needs={["node.update"]}
                 title={`Remove the label ${key}?`}
                 danger
-                action={() => remove(key)}
+                action={() => update({ labelRm: key })}
               >
                 <p>Tasks whose constraints need this label will leave the node.</p>
               </ConfirmButton>

@@ -60,7 +60,7 @@ export function NodePage({ id }: { readonly id: string }) {
   };
   const subtitle = (
     <>
-      <Status {...nodeHealth(node)} />
+      <Status {...nodeHealth(node, cluster.tasks)} />
       <code>{node.ID}</code>
     </>
   );

@@ -24,7 +24,7 @@ export function NodesPage() {
       nodeName(node),
       nodeRole(node),
       node.Spec.Role,
-      nodeHealth(node).text,
+      nodeHealth(node, cluster.tasks).text,
       node.Status.Addr,
       ...labelTexts(node.Spec.Labels),
     ),
@@ -42,7 +42,7 @@ export function NodesPage() {
         keyOf={({ ID }) => ID}
         columns={{
           Name: (node) => <a href={href("nodes", node.ID)}>{nodeName(node)}</a>,
-          State: (node) => <Status {...nodeHealth(node)} />,
+          State: (node) => <Status {...nodeHealth(node, cluster.tasks)} />,
           Role: nodeRole,
           Address: (node) => node.Status.Addr,
           Tasks: ({ ID }) => tasks.get(ID)?.length ?? 0,

@@ -6,6 +6,7 @@ import { href } from "../navigation/location.ts";
 import { NodeMeters } from "../nodes/node-meters.tsx";
 import { nodeName, nodeRole } from "../state/cluster.ts";
 import { nodeHealth } from "../state/health.ts";
+import { useCluster } from "../state/live.ts";
 import type { Cell } from "../state/placement.ts";
 import { moveByArrowKey } from "./arrow-keys.ts";
 
@@ -25,7 +26,8 @@ interface Props {
 
 /** A node with its tasks. */
 export function NodeTile({ node, cells, metrics, dense }: Props) {
-  const health = node && nodeHealth(node);
+  const cluster = useCluster();
+  const health = node && nodeHealth(node, cluster.tasks);
   // Most changes of the cluster affect few nodes. Preact skips the others, because their elements stay identical.
   const content = cells.map(({ task, text, reason }) => task.ID + text + reason).join();
   const tasks = useMemo(() => <Tasks cells={cells} dense={dense} />, [content, dense]);

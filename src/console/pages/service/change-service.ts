@@ -1,18 +1,19 @@
-import type { ServiceSpecJson } from "../../../api/wire/service.ts";
-import type { UpdateQuery } from "../../../client/routes/api.ts";
-import type { RequestExtras } from "../../../client/routes/caller.ts";
-import { api } from "../api/daemon.ts";
+import type { ServiceJson } from "../../../api/wire/service.ts";
+import { callConsole } from "../api/client.ts";
+import { acceptedIn } from "../components/answers.tsx";
 
-/** Updates a service from a freshly read spec, since the page's copy may be stale. Resolves with the warnings. */
-export async function changeService(
-  id: string,
-  change: (spec: ServiceSpecJson) => ServiceSpecJson,
-  query: Partial<UpdateQuery> & RequestExtras = {},
-): Promise<string[]> {
-  const { Spec, Version } = await api.services.inspect(id);
-  const { Warnings } = await api.services.update(id, change(Spec), {
-    ...query,
-    version: Version.Index,
+type Change = "scale" | "autoscale" | "image" | "restart" | "rollback";
+
+/** Sends a change of a service, with the findings that the user has accepted in the dialog's `fields`. */
+export function changeService(
+  { ID }: ServiceJson,
+  change: Change,
+  fields: FormData,
+  options: object = {},
+): Promise<unknown> {
+  return callConsole(`/console/service/${change}`, {
+    ...options,
+    id: ID,
+    accept: acceptedIn(fields),
   });
-  return Warnings ?? [];
 }

@@ -1,5 +1,4 @@
 import type { ServiceJson } from "../../../api/wire/service.ts";
-import { callConsole } from "../api/client.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
 import { stackOf } from "../stacks/stack-list.tsx";
 import { changeService } from "./change-service.ts";
@@ -9,17 +8,15 @@ interface Props {
   readonly service: ServiceJson;
 }
 
-/** The button for `service update --image`. `onWarnings` receives the daemon's warnings. */
-export function ChangeImage(props: Props & { readonly onWarnings: (texts: string[]) => void }) {
-  const { service, onWarnings } = props;
+/** The button for `service update --image`. */
+export function ChangeImage({ service }: Props) {
   const stack = stackOf(service);
   const change = (fields: FormData) =>
-    callConsole<string[]>("/console/service-image", {
-      id: service.ID,
+    changeService(service, "image", fields, {
       image: String(fields.get("image")).trim(),
       withRegistryAuth: fields.has("auth"),
       mayBeUnknown: fields.has("unknown"),
-    }).then(onWarnings);
+    });
   return (
     <ConfirmButton
       label="Change image"
@@ -57,11 +54,7 @@ export function ChangeImage(props: Props & { readonly onWarnings: (texts: string
 /** The button for `service restart`. */
 export function Restart({ service }: Props) {
   const { ID, Spec, JobStatus } = service;
-  const restart = () =>
-    changeService(ID, (spec) => ({
-      ...spec,
-      TaskTemplate: { ...spec.TaskTemplate, ForceUpdate: spec.TaskTemplate.ForceUpdate + 1 },
-    }));
+  const restart = (fields: FormData) => changeService(service, "restart", fields);
   if (JobStatus !== undefined) {
     return (
       <ConfirmButton

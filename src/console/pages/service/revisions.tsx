@@ -8,17 +8,16 @@ import { Status } from "../components/status.tsx";
 import { type Columns, Table } from "../components/table.tsx";
 import { Age, none } from "../components/values.tsx";
 import { useLoaded } from "../state/use-polled.ts";
-import { RollBack } from "./update.tsx";
+import { RollBack } from "./roll-back.tsx";
 
 interface Props {
   readonly service: ServiceJson;
-  readonly onWarnings: (texts: string[]) => void;
 }
 
 const tones = { open: "idle", completed: "good", failed: "bad" } as const;
 
 /** The service's revisions, as in `skep service history`. Renders nothing while there is only one. */
-export function Revisions({ service, onWarnings }: Props) {
+export function Revisions({ service }: Props) {
   // Revisions are stored in the service, so reload whenever its version changes.
   const loaded = useLoaded(api.services.revisions, [service.ID], service.Version.Index);
   const { rows, more } = useFirstRows(loaded.value ?? [], 4);
@@ -35,11 +34,7 @@ export function Revisions({ service, onWarnings }: Props) {
     By: ({ Author }) => Author || none,
     Change: (revision) => describeRevision(revision) || none,
     Action: (revision) =>
-      revision.IsCurrent ? (
-        none
-      ) : (
-        <RollBack service={service} to={revision.Number} onWarnings={onWarnings} />
-      ),
+      revision.IsCurrent ? none : <RollBack service={service} to={revision.Number} />,
   };
   return (
     <Card title="Revisions">

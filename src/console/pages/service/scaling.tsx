@@ -1,4 +1,4 @@
-import { autoscaleIn, autoscaleLabel } from "../../../api/syntax/autoscale/policy.ts";
+import { autoscaleIn } from "../../../api/syntax/autoscale/policy.ts";
 import type { AutoscaleJson } from "../../../api/wire/autoscale.ts";
 import type { ServiceJson } from "../../../api/wire/service.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
@@ -9,27 +9,13 @@ import { ago } from "./task-rows.ts";
 import { PausedWarning } from "./update.tsx";
 
 /** Sets the replicas of a replicated service, or the policy by which the autoscaler sets them. */
-export function ScaleButtons({
-  service,
-  onWarnings,
-}: {
-  readonly service: ServiceJson;
-  readonly onWarnings: (texts: string[]) => void;
-}) {
+export function ScaleButtons({ service }: { readonly service: ServiceJson }) {
   const { ID, Spec } = service;
   const policy = autoscaleIn(Spec.Labels);
   const scale = (fields: FormData) =>
-    changeService(ID, (spec) => ({
-      ...spec,
-      Mode: { Replicated: { Replicas: Number(fields.get("replicas")) } },
-    })).then(onWarnings);
+    changeService(service, "scale", fields, { replicas: Number(fields.get("replicas")) });
   const autoscale = (fields: FormData) =>
-    changeService(ID, (spec) => {
-      const { [autoscaleLabel]: _, ...others } = spec.Labels;
-      const text = String(fields.get("policy")).trim();
-      const isOff = text === "" || text === "off";
-      return { ...spec, Labels: isOff ? others : { ...others, [autoscaleLabel]: text } };
-    });
+    changeService(service, "autoscale", fields, { policy: String(fields.get("policy")).trim() });
   return (
     <>
       {policy === undefined && (

@@ -4,8 +4,9 @@ import { isSettled } from "../../../api/wire/reasons.ts";
 import { Problems } from "../components/problems.tsx";
 import { useServiceHealth } from "../state/use-problems.ts";
 import { usePeriod } from "../time/use-range.ts";
+import { RollBack } from "./roll-back.tsx";
 import "./service.css";
-import { useRef, useState } from "preact/hooks";
+import { useRef } from "preact/hooks";
 import type { ServiceJson } from "../../../api/wire/service.ts";
 import { Empty, Page } from "../components/page.tsx";
 import { Status } from "../components/status.tsx";
@@ -24,7 +25,7 @@ import { ServiceHistory } from "./service-history.tsx";
 import { Settings } from "./settings.tsx";
 import { ago, lastStarted, taskRows } from "./task-rows.ts";
 import { Tasks } from "./tasks.tsx";
-import { RollBack, UpdateProgress } from "./update.tsx";
+import { UpdateProgress } from "./update.tsx";
 
 /** `path` is a service ID or name, optionally followed by "tasks" or "terminal" and a task ID. */
 export function ServicePage({
@@ -72,7 +73,6 @@ interface Props {
 
 function Service({ service, taskId, hasTerminal }: Props) {
   const { ID, Spec } = service;
-  const [warnings, setWarnings] = useState<readonly string[]>([]);
   usePeriodicRerender();
   const period = usePeriod();
   const rows = taskRows(service, useCluster());
@@ -88,19 +88,16 @@ function Service({ service, taskId, hasTerminal }: Props) {
   const hasUnfinishedUpdate = !isSettled(service);
   const actions = (
     <>
-      <ChangeImage service={service} onWarnings={setWarnings} />
+      <ChangeImage service={service} />
       <Restart service={service} />
-      {Spec.Mode.Replicated && <ScaleButtons service={service} onWarnings={setWarnings} />}
-      {service.PreviousSpec && !service.PreviousSpecFailed && (
-        <RollBack service={service} onWarnings={setWarnings} />
-      )}
+      {Spec.Mode.Replicated && <ScaleButtons service={service} />}
+      {service.PreviousSpec && !service.PreviousSpecFailed && <RollBack service={service} />}
     </>
   );
   return (
     <Page title={Spec.Name} subtitle={<Summary service={service} />} actions={actions}>
       <Problems matches={({ ObjectID }) => related.has(ObjectID)} />
       {taskId !== "" && !selected && <p class="notice">The task {taskId} no longer exists.</p>}
-      {warnings.length > 0 && <p class="notice busy">{warnings.join("\n")}</p>}
       {hasTerminal && (
         <TaskTerminal
           task={taskId}
@@ -112,7 +109,7 @@ function Service({ service, taskId, hasTerminal }: Props) {
       {service.Autoscale && <Autoscaling {...service.Autoscale} />}
       <Tasks rows={rows} selected={selected} />
       <Failures service={service} />
-      <Revisions service={service} onWarnings={setWarnings} />
+      <Revisions service={service} />
       {Spec.TaskTemplate.ContainerSpec?.Mounts && <VolumesCard of="service" name={Spec.Name} />}
       <ServiceHistory
         name={Spec.Name}

@@ -1,5 +1,6 @@
-import type { ServiceJson } from "../../../api/wire/service.ts";
-import type { TaskJson } from "../../../api/wire/task.ts";
+import { isSettled } from "../../../api/wire/reasons.ts";
+import { isJob, type ServiceJson } from "../../../api/wire/service.ts";
+import { hasEnded, type TaskJson } from "../../../api/wire/task.ts";
 import { formatAge } from "../../../client/text/units.ts";
 import { type Cluster, nodeName } from "../state/cluster.ts";
 
@@ -8,7 +9,7 @@ export interface TaskRow {
   /** "web.2", or "agent.HOSTNAME" in a global service. */
   readonly name: string;
   readonly node: string;
-  /** Whether the task has been replaced in its slot and is no longer running. */
+  /** Whether the task no longer runs, and another one has taken or kept its place. */
   readonly isEarlier: boolean;
   /** Whether the task's node is down or removed, so that its "running" state is stale. */
   readonly isLost: boolean;
@@ -17,7 +18,12 @@ export interface TaskRow {
 }
 
 /** The tasks of a service by slot, with the newest of each slot first. */
-export function taskRows({ ID, Spec }: ServiceJson, { tasks, nodes }: Cluster): TaskRow[] {
+export function taskRows(service: ServiceJson, { tasks, nodes }: Cluster): TaskRow[] {
+  const { ID, Spec, ServiceStatus } = service;
+  const { RunningTasks = 0, DesiredTasks = 0 } = ServiceStatus ?? {};
+  // After an update is undone, its failed task is the newest of a slot in which an older one still runs.
+  const isComplete =
+    !isJob(Spec) && isSettled(service) && DesiredTasks > 0 && RunningTasks >= DesiredTasks;
   const isGlobal = (Spec.Mode.Global ?? Spec.Mode.GlobalJob) !== undefined;
   const { compare } = new Intl.Collator("en", { numeric: true });
   const rows = [...tasks.values()]
@@ -40,7 +46,10 @@ export function taskRows({ ID, Spec }: ServiceJson, { tasks, nodes }: Cluster): 
     // In a crash loop the newest task is waiting to start, and only its predecessor has the error.
     const inherited = isNewest && older?.name === row.name && older.task.Status.Err;
     const problem = Err || (inherited ? `Previous task: ${inherited.replace(/^task: /, "")}` : "");
-    return { ...row, isEarlier: !isNewest && (State !== "running" || row.isLost), problem };
+    const isEarlier = isNewest
+      ? isComplete && hasEnded(row.task)
+      : State !== "running" || row.isLost;
+    return { ...row, isEarlier, problem };
   });
 }
 

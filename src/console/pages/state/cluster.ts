@@ -37,6 +37,8 @@ export function nodeName(node: NodeJson): string {
 }
 
 export function nodeRole({ ManagerStatus, Spec }: NodeJson): string {
+  // A promoted node joins the managers only when it is up.
+  if (Spec.Role === "manager" && ManagerStatus === undefined) return "promotion pending";
   return ManagerStatus?.Leader ? "leader" : (Spec.Role ?? "worker");
 }
 

@@ -6,6 +6,7 @@ import type { NodeJson } from "../../../api/wire/node.ts";
 import { isUpdatePaused, taskReason } from "../../../api/wire/reasons.ts";
 import type { ServiceJson } from "../../../api/wire/service.ts";
 import type { TaskJson } from "../../../api/wire/task.ts";
+import { mayRun } from "../../../api/wire/task.ts";
 
 /** The display category of a status, each with its own colour and icon. "busy" also covers warnings. */
 export type Tone = "good" | "busy" | "bad" | "idle";
@@ -30,11 +31,17 @@ export function taskHealth(task: TaskJson): Health {
   return { tone: Status.Err && !isNormalWait ? "bad" : "busy", text };
 }
 
-export function nodeHealth({ Status, Spec, ManagerStatus, Description }: NodeJson): Health {
+export function nodeHealth(node: NodeJson, tasks: Cluster["tasks"]): Health {
+  const { ID, Status, Spec, ManagerStatus, Description } = node;
   const text = Status.State ?? "unknown";
   if (text !== "ready") return { tone: text === "unknown" ? "busy" : "bad", text };
   if (ManagerStatus?.Reachability === "unreachable") return { tone: "bad", text: "unreachable" };
-  if (Spec.Availability === "drain") return { tone: "idle", text: "drained" };
+  if (Spec.Availability === "drain") {
+    // A task whose data must move first, or cannot move, keeps running.
+    const left = [...tasks.values()].filter((task) => task.NodeID === ID && mayRun(task)).length;
+    if (left === 0) return { tone: "idle", text: "drained" };
+    return { tone: "busy", text: `draining, ${left} ${left === 1 ? "task" : "tasks"} left` };
+  }
   if (Spec.Availability === "pause") return { tone: "idle", text: "paused" };
   // `Strains` are conditions such as high load. `Pressure` lists scarce resources and disk faults.
   const conditions = [

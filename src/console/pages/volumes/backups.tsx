@@ -5,6 +5,7 @@ import { errorMessage } from "../../../base/errors.ts";
 import { formatBytes } from "../../../base/size.ts";
 import { hasReason } from "../../../client/routes/api-error.ts";
 import { backupProgressText, restoreLimitNotes } from "../../../client/text/volume-texts.ts";
+import { callConsole } from "../api/client.ts";
 import { api } from "../api/daemon.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
 import { LoadError } from "../components/load-error.tsx";
@@ -31,7 +32,8 @@ export function Backups(props: Props) {
   const { Pending = [], Running, Last, Next, Error: failure, Verification } = status.value ?? {};
   // Changes when a backup has been made, and when the removal of expired ones starts or ends.
   const listRevision = `${Last?.ID} ${Running?.Phase === "expiring"}`;
-  const backUp = () => api.backups.start(props.name).then(status.reload);
+  const backUp = () =>
+    callConsole("/console/volume/backup", { name: props.name }).then(status.reload);
   const button = (
     <ConfirmButton
       label="Back up now"

@@ -1,5 +1,5 @@
 import type { ClusterVolumeJson } from "../../../api/wire/cluster-volume.ts";
-import { api } from "../api/daemon.ts";
+import { callConsole } from "../api/client.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
 import { nodeName } from "../state/cluster.ts";
 import { useCluster } from "../state/live.ts";
@@ -17,7 +17,8 @@ export function MoveVolume({ volume: { ID, NodeID, Hostname, Policy, State }, on
       node.ID !== NodeID && node.Status.State === "ready" && node.Spec.Availability === "active",
   );
   // Moving a volume to its current node cancels a move in progress.
-  const moveTo = (node: string) => api.clusterVolumes.move(ID, { node }).then(onChange);
+  const moveTo = (node: string) =>
+    callConsole("/console/volume/move", { name: ID, node }).then(onChange);
   if (State === "moving") {
     return (
       <ConfirmButton

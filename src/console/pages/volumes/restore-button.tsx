@@ -1,6 +1,7 @@
 import { useState } from "preact/hooks";
 import type { VolumeBackupJson } from "../../../api/wire/volume-backup.ts";
 import { confirmedQuery } from "../../../client/text/volume-texts.ts";
+import { callConsole } from "../api/client.ts";
 import { api } from "../api/daemon.ts";
 import { Allowed } from "../components/allowed.tsx";
 import { Dialog } from "../components/dialog.tsx";
@@ -38,7 +39,14 @@ function RestoreDialog({
 }: Props & { readonly onClose: () => void }) {
   const at = backup.ID;
   const { value: plan, error } = useLoaded(api.backups.planRestore, [name, { at }], "");
-  const action = plan && (() => api.backups.restore(name, confirmedQuery(plan)).then(onChange));
+  const action =
+    plan &&
+    ((fields: FormData) =>
+      callConsole("/console/volume/restore", {
+        name,
+        ...confirmedQuery(plan),
+        giveUpHost: fields.has("give-up-host"),
+      }).then(onChange));
   return (
     <Dialog
       title={`Restore ${backup.Volume}`}
@@ -63,6 +71,10 @@ function RestoreDialog({
       <p>
         The present data stays as a stale copy, to which <code>skep volume use</code> returns.
       </p>
+      <label>
+        <input type="checkbox" name="give-up-host" /> Go ahead although the volume's old host
+        answers or holds a lease (<code>--give-up-host</code>). Two copies may then be in use.
+      </label>
     </Dialog>
   );
 }

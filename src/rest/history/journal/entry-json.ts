@@ -161,7 +161,10 @@ function nodeText({ change, detail }: Extract<JournalEvent, { type: "node" }>): 
     down: `went down${detail && `: ${detail}`}`,
     back: "came back",
     "shutting-down": "began to shut down",
-    promoted: "became a manager",
+    promoted:
+      detail === "down"
+        ? "was promoted, and becomes a manager when it is back"
+        : "became a manager",
     demoted: "became a worker",
     // A node reports its version as DOCKER_VERSION+skep.SKEP_VERSION.
     version: `now runs version ${detail.replace(/.*\+skep\./, "")}`,

@@ -56,9 +56,10 @@ export class Clients {
     );
   }
 
-  changeImage(id: string, image: string): Promise<Reply> {
-    return this.#reply(`console: change the image to ${image}`, () =>
-      this.#call("/console/service-image", { id, image, mayBeUnknown: true }),
+  /** A change of a service on its page. */
+  changeService(change: string, body: object, accept: readonly string[]): Promise<Reply> {
+    return this.#reply(`console: ${change} ${JSON.stringify(body)}, accepting [${accept}]`, () =>
+      this.#call(`/console/service/${change}`, { ...body, accept: accept.join(",") }),
     );
   }
 

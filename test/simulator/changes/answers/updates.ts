@@ -30,13 +30,18 @@ export async function updateService(team: Team, action: Update & Reaction): Prom
   if (!write) return;
   const { client, intent, line, spec } = write;
   const query = intent.isRollback ? "&rollback=previous" : "";
-  const refusesNotices = client === "skep" && !["scale", "rm"].includes(action.kind);
+  const refusesNotices = client !== "docker" && !["scale", "rm"].includes(action.kind);
   const send: Send = async (offer) => {
     if (client === "skep") return await team.skep("owner", `${line} shop_${name}`, offer);
     if (client === "docker") return await sendAsDocker(team, service, spec, offer, query);
-    const reply = await (action.kind === "image"
-      ? team.clients.changeImage(service.ID, intent.services[name]?.image ?? "")
-      : team.clients.page(updatePath(team, service) + query, spec, offer.names));
+    const body = {
+      id: service.ID,
+      image: intent.services[name]?.image,
+      mayBeUnknown: true,
+      replicas: spec?.Mode.Replicated?.Replicas,
+    };
+    const change = action.kind.replace("service ", "");
+    const reply = await team.clients.changeService(change, body, offer.names);
     return { reply, answers: { valid: offer.names } };
   };
   const isStrict = refusesNotices && team.project.onUndo === "refuse";

@@ -30,7 +30,7 @@ describe("a host in the console", () => {
   it("does not look fine under strain", () => {
     const node = wireNode("h1");
     node.Description.Strains = ["node-load", "disk-use"].map((Kind) => ({ Kind, Message: "" }));
-    assert.deepEqual(nodeHealth(node), {
+    assert.deepEqual(nodeHealth(node, new Map()), {
       tone: "busy",
       text: "ready, overloaded, disk nearly full",
     });

@@ -92,7 +92,7 @@ function nodeChanges(node: Node | undefined, before: Node | undefined): JournalE
   if (node.description.shuttingDown && !before.description.shuttingDown)
     changes.push(nodeEvent("shutting-down"));
   if (node.role !== before.role)
-    changes.push(nodeEvent(node.role === "MANAGER" ? "promoted" : "demoted"));
+    changes.push(nodeEvent(node.role === "MANAGER" ? "promoted" : "demoted", isDown ? "down" : ""));
   const version = node.description.engine?.engineVersion;
   if (version !== before.description.engine?.engineVersion)
     changes.push(nodeEvent("version", version));
