@@ -9,7 +9,6 @@ import {
   noNames,
   type ObjectNames,
   objectNames,
- 
   taskLabel,
 } from "../../operations/services/task-labels.ts";
 import { formatPort } from "../../project/values/ports.ts";

@@ -14,7 +14,6 @@ import { reportUncheckedImages } from "../../operations/plan/unchecked-images.ts
 import type { UpOptions } from "../../operations/project/load-project.ts";
 import { type ComposeFiles, readModel } from "../../operations/project/read-files.ts";
 import { defaultTimeout } from "../../operations/releases/submit.ts";
-import { addStopAndStart } from "./stop-and-start.ts";
 import { listReleases, throwIfReleaseInProgress } from "../../operations/stacks/release-calls.ts";
 import { listStackServices } from "../../operations/stacks/stack-state.ts";
 import { redactStoredValues } from "../../operations/stacks/stored-values.ts";
@@ -30,7 +29,12 @@ import type { OnUndo } from "../../project/schema/decode-objects.ts";
 import { parseChoice, parseDuration } from "../../project/values/values.ts";
 import { checkNothingHidden } from "../../project/variables/hidden-texts.ts";
 import { showingBuilds } from "../build/build-output.ts";
-import { withBuildFlags, withDropFlag, withImageFlags, withUpFlags } from "../deploy/deploy-command.ts";
+import {
+  withBuildFlags,
+  withDropFlag,
+  withImageFlags,
+  withUpFlags,
+} from "../deploy/deploy-command.ts";
 import { type DiffSession, diffSession } from "../deploy/diff-json.ts";
 import type { ReleaseFlags } from "../deploy/release-flags.ts";
 import { runDeploy } from "../deploy/run-deploy.ts";
@@ -40,7 +44,13 @@ import { addStackLogs } from "../logs/stack-logs.ts";
 import { jsonOption } from "../output/json-option.ts";
 import { redactDiff, type ValueFlags, withValueFlag } from "../output/redact-values.ts";
 import { type DisplayConfig, loadDisplayConfig } from "../project/display-config.ts";
-import { openProject, type ProjectFlags, readComposeFiles, resolveStackName, withProjectFlags } from "../project/open-project.ts";
+import {
+  openProject,
+  type ProjectFlags,
+  readComposeFiles,
+  resolveStackName,
+  withProjectFlags,
+} from "../project/open-project.ts";
 import { choosesProject } from "../project/short-names.ts";
 import { defaultStackHelp, stackAndReleases } from "../project/stack-and-services.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
@@ -49,6 +59,7 @@ import { deployStack } from "./deploy-stack.ts";
 import { addStackLists } from "./stack-lists.ts";
 import { addStackReleases, diffReleases } from "./stack-releases.ts";
 import { addStackRemoval } from "./stack-removal.ts";
+import { addStopAndStart } from "./stop-and-start.ts";
 
 interface FileOptions extends ProjectFlags, UpOptions {
   readonly composeFile?: readonly string[];

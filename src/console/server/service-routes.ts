@@ -1,4 +1,3 @@
-import { answersOf } from "../../../test/unit/platform/sites/manager/traffic/answers.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { changeImage } from "../../operations/services/change-image.ts";
 import { restartServices } from "../../operations/services/restart-services.ts";
@@ -12,6 +11,7 @@ import { updateService } from "../../operations/services/write-service.ts";
 import { withSkepLabels } from "../../project/values/skep-labels.ts";
 import { countField, flagField, optionalField, textField } from "./fields.ts";
 import type { JsonRoute } from "./route.ts";
+import { answersOf } from "./run-operation.ts";
 
 /** The changes of the service `id`. None waits, because the service's page shows the progress. */
 export const serviceRoutes: Readonly<Record<string, JsonRoute>> = {

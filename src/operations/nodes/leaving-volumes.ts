@@ -1,5 +1,5 @@
 import { type ClusterVolumeJson, isTracked } from "../../api/wire/cluster-volume.ts";
-import { type OperationSession } from "../session.ts";
+import type { OperationSession } from "../session.ts";
 import { listVolumes } from "../stacks/volume-calls.ts";
 
 /** The volumes of a drained node. */

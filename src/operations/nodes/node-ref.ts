@@ -1,5 +1,5 @@
 import type { NodeJson } from "../../api/wire/node.ts";
-import { type OperationSession } from "../session.ts";
+import type { OperationSession } from "../session.ts";
 
 /** Replaces "self" by the ID of this node, because not all requests accept "self". */
 export async function nodeRefOf(session: OperationSession, name: string): Promise<string> {

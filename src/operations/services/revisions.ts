@@ -6,7 +6,7 @@ import { ClusterError, failedPrecondition } from "../../base/errors.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { compareSpecs } from "../../project/plan/compare-specs.ts";
 import { withCurrentReplicas } from "../../project/plan/plan-stack.ts";
-import { changeLine } from "../../project/plan/print-diff.ts";
+import { changeLines } from "../../project/plan/print-diff.ts";
 import type { ChangeGuardFlags } from "../guard/choose-action.ts";
 import { guardedWrite } from "../guard/guarded-writes.ts";
 import { type OperationSession, warning } from "../session.ts";
@@ -145,7 +145,7 @@ async function diffTo(
   const networks = await session.client.networks.list();
   const networkNameOf = (id: string) => networks.find(({ Id }) => Id === id)?.Name;
   const changes = compareSpecs(service.Spec, withCurrentReplicas(restored, service), networkNameOf);
-  const diff = changes.map(changeLine).join("\n");
+  const diff = changeLines(changes, "").join("\n");
   const stack = service.Spec.Labels[stackLabel];
   return stack && diff ? (await readMask(session, stack))(diff) : diff;
 }

@@ -1,6 +1,6 @@
 import { hasSlots } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
-import { type OperationSession } from "../session.ts";
+import type { OperationSession } from "../session.ts";
 
 /** The names of services and nodes by ID. */
 export interface ObjectNames {

@@ -1,9 +1,9 @@
 import type { FoundPathJson } from "../../api/wire/cluster-volume.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
+import { encodeFilters } from "../../client/routes/filters.ts";
 import type { FoundPaths } from "../../project/folders/host-paths.ts";
 import { withRetry } from "../retry-request.ts";
 import type { OperationSession } from "../session.ts";
-import { encodeFilters } from "../../client/routes/filters.ts";
 
 /** Limits the length of a request's URL. */
 const pathsPerRequest = 32;

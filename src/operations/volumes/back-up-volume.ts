@@ -5,7 +5,7 @@ import { adaptivePollDelay } from "../pause.ts";
 import { progressReporter } from "../progress.ts";
 import { withRetry } from "../retry-request.ts";
 import { notice, type OperationSession, warning } from "../session.ts";
-import { type WaitChoice } from "../wait/await-outcome.ts";
+import type { WaitChoice } from "../wait/await-outcome.ts";
 
 const pollMs = 300;
 

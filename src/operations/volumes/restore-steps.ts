@@ -3,7 +3,7 @@ import { shortBackupId } from "../../client/text/units.ts";
 import { confirmedQuery, planLines, timeAndAge } from "../../client/text/volume-texts.ts";
 import { mayAsk } from "../guard/choose-action.ts";
 import { notice, type OperationSession } from "../session.ts";
-import { type WaitChoice } from "../wait/await-outcome.ts";
+import type { WaitChoice } from "../wait/await-outcome.ts";
 
 export interface RestoreOptions extends WaitChoice {
   /** A stale copy that takes the place of a backup. It needs `into`. */

@@ -1,7 +1,7 @@
 import type { StaleCopyJson } from "../../api/wire/cluster-volume.ts";
 import { notice, type OperationSession } from "../session.ts";
 import { getVolumes } from "../stacks/volume-calls.ts";
-import { type WaitChoice } from "../wait/await-outcome.ts";
+import type { WaitChoice } from "../wait/await-outcome.ts";
 
 /** Runs `replace`, which replaces a volume's data, then names the command that brings the previous data back. */
 export async function withUndoHint(

@@ -8,11 +8,11 @@ import type { Service } from "../../../src/gen/skep/Service.ts";
 import { applyAction } from "../../../src/manager/orchestrator/apply-action.ts";
 import { failUpdate } from "../../../src/manager/orchestrator/update-status.ts";
 import { desiredReplicas } from "../../../src/model/service-mode.ts";
+import { previewRollback } from "../../../src/operations/services/revisions.ts";
 import { applyScaleDecision } from "../../../src/platform/monitoring/manager/autoscaler/scale-service.ts";
 import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
-import { tempFolder } from "../../support/folders.ts";
-import { previewRollback } from "../../../src/operations/services/revisions.ts";
 import { aSession } from "../../support/fakes/session.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 describe("commands for autoscaled services", () => {
   let daemon: ControlDaemon;

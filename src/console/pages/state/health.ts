@@ -7,6 +7,7 @@ import { isUpdatePaused, taskReason } from "../../../api/wire/reasons.ts";
 import type { ServiceJson } from "../../../api/wire/service.ts";
 import type { TaskJson } from "../../../api/wire/task.ts";
 import { mayRun } from "../../../api/wire/task.ts";
+import type { Cluster } from "./cluster.ts";
 
 /** The display category of a status, each with its own colour and icon. "busy" also covers warnings. */
 export type Tone = "good" | "busy" | "bad" | "idle";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { NodeMetricsJson } from "../../../../src/api/wire/metrics.ts";
 import { metersOf } from "../../../../src/console/pages/nodes/meters.ts";
 import { nodeHealth } from "../../../../src/console/pages/state/health.ts";
-import { wireNode } from "../../../support/console/wire-objects.ts";
+import { wireNode, wireTask } from "../../../support/console/wire-objects.ts";
 
 describe("a host in the console", () => {
   const base = {
@@ -24,6 +24,19 @@ describe("a host in the console", () => {
       const meters = metersOf({ ...base, ...more } as NodeMetricsJson);
       const texts = meters.map((meter) => `${meter.name} ${meter.text}${meter.isHigh ? "!" : ""}`);
       assert.equal(texts.join(", "), want);
+    });
+  }
+
+  for (const [state, NodeID, want] of [
+    ["running", "h1", "draining, 1 task left"],
+    ["shutdown", "h1", "drained"],
+    ["running", "h2", "drained"],
+  ] as const) {
+    it(`reads "${want}" after a drain of h1, with a ${state} task on ${NodeID}`, () => {
+      const node = wireNode("h1");
+      node.Spec.Availability = "drain";
+      const tasks = new Map([["t1", wireTask(1, state, "shutdown", { NodeID })]]);
+      assert.equal(nodeHealth(node, tasks).text, want);
     });
   }
 

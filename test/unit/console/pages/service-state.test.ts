@@ -24,6 +24,31 @@ describe("the state of a service in the console", () => {
     });
   }
 
+  for (const [State, want] of [
+    ["rollback_completed", true],
+    ["paused", false],
+  ] as const) {
+    it(`${want ? "counts" : "does not count"} a failed update's task as an earlier one if the update is ${State}`, () => {
+      const ServiceStatus = { RunningTasks: 1, DesiredTasks: 1, CompletedTasks: 0 };
+      const tasks = [wireTask(1, "running"), wireTask(2, "failed", "shutdown")];
+      const rows = taskRows(
+        { ...wireService(), ServiceStatus, UpdateStatus: { State } },
+        {
+          ...emptyCluster,
+          nodes: new Map([["up", wireNode("up")]]),
+          tasks: new Map(tasks.map((task) => [task.ID, task])),
+        },
+      );
+      assert.deepEqual(
+        rows.map(({ task, isEarlier }) => [task.Status.State, isEarlier]),
+        [
+          ["failed", want],
+          ["running", false],
+        ],
+      );
+    });
+  }
+
   it("counts a replaced task on a node that is down as an earlier one", () => {
     const rows = taskRows(wireService(), {
       ...emptyCluster,

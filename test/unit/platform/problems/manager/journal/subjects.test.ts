@@ -93,6 +93,7 @@ const ofExpiry = (given: StackExpiryInput, isEnding = false): StoreEvent => ({
   previous: completeObject("expiry", { isEnding }),
   object: completeObject("expiry", { isEnding: true, at: { seconds: 1 }, ...given }),
 });
+const down = { status: { state: "DOWN" } } as const;
 const [worker, manager] = [aHost(1), aHost(1, {}, { role: "MANAGER" })];
 const closing = aHost(1, { shuttingDown: true }, { managerStatus: { leader: true } });
 const transfer = { id: "t", copyId: "copy1" };
@@ -113,6 +114,10 @@ table(
       having([{ change: "removed" }]),
     ],
     "have a promotion": [ofNode(worker, manager), having([{ change: "promoted" }])],
+    "have the promotion of a node that is down": [
+      ofNode(aHost(1, {}, down), aHost(1, {}, { ...down, role: "MANAGER" })),
+      having([{ change: "promoted", detail: "down" }]),
+    ],
     "have a demotion": [ofNode(manager, worker), having([{ change: "demoted" }])],
     "have an upgrade": [
       ofNode(worker, aHost(1, { engine: { engineVersion: "2" } })),
