@@ -3,7 +3,6 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
-import { rollbackDiff } from "../../../src/console/server/rollback-diff.ts";
 import type { Service } from "../../../src/gen/skep/Service.ts";
 import { applyAction } from "../../../src/manager/orchestrator/apply-action.ts";
 import { failUpdate } from "../../../src/manager/orchestrator/update-status.ts";

@@ -1,4 +1,4 @@
-import { messages } from "../../../builder/buildkit/messages.ts";
+import { messages } from "../../../gen/messages.ts";
 
 /** The offsets of a part of a text. `end` is exclusive. */
 export interface Span {

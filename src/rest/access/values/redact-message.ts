@@ -1,5 +1,5 @@
 import { hiddenValue } from "../../../api/syntax/diff-values.ts";
-import { messages } from "../../../builder/buildkit/messages.ts";
+import { messages } from "../../../gen/messages.ts";
 
 /** Every word of Skep's messages. */
 const vocabulary = new Set(messages.toLowerCase().match(/[a-z]+(?:['-][a-z]+)*/g));

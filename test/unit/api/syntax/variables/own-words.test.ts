@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { masksOf } from "../../../../../src/api/syntax/variables/mask.ts";
-import { messages } from "../../../../../src/builder/buildkit/messages.ts";
+import { messages } from "../../../../../src/gen/messages.ts";
 import { table } from "../../../../support/tables.ts";
 
 const words = "file service stack deploy true with release secret password admin".split(" ");
