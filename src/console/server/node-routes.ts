@@ -18,7 +18,7 @@ export const nodeRoutes: Readonly<Record<string, JsonRoute>> = {
       removedLabels: texts("labelRm"),
     });
   },
-  "/console/node/drain": (call) =>
+  "/console/node/drain": async (call) =>
     previewOrRun(call, async (session, options) => {
       const stopBlocked = flagField(call.body, "stopBlocked");
       await updateNode(session, textField(call.body, "id"), {
@@ -27,5 +27,5 @@ export const nodeRoutes: Readonly<Record<string, JsonRoute>> = {
         stopBlocked,
       });
     }),
-  "/console/node/remove": ({ session, body }) => removeNode(session, textField(body, "id")),
+  "/console/node/remove": async ({ session, body }) => removeNode(session, textField(body, "id")),
 };

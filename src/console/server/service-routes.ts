@@ -15,13 +15,13 @@ import { answersOf } from "./run-operation.ts";
 
 /** The changes of the service `id`. None waits, because the service's page shows the progress. */
 export const serviceRoutes: Readonly<Record<string, JsonRoute>> = {
-  "/console/service/scale": ({ session, body }) =>
+  "/console/service/scale": async ({ session, body }) =>
     scaleServices(
       session,
       [{ name: idOf(body), replicas: countField(body, "replicas") }],
       optionsOf(body),
     ),
-  "/console/service/autoscale": ({ session, body }) => {
+  "/console/service/autoscale": async ({ session, body }) => {
     const autoscale = textField(body, "policy");
     const change = (spec: ServiceSpecJson) => ({
       ...spec,
@@ -29,19 +29,19 @@ export const serviceRoutes: Readonly<Record<string, JsonRoute>> = {
     });
     return updateService(session, idOf(body), change, optionsOf(body));
   },
-  "/console/service/image": ({ session, body }) =>
+  "/console/service/image": async ({ session, body }) =>
     changeImage(session, idOf(body), textField(body, "image"), {
       ...optionsOf(body),
       withRegistryAuth: flagField(body, "withRegistryAuth"),
       mayBeUnknown: flagField(body, "mayBeUnknown"),
     }),
-  "/console/service/restart": ({ session, body }) =>
+  "/console/service/restart": async ({ session, body }) =>
     restartServices(session, [idOf(body)], optionsOf(body)),
-  "/console/service/resume": ({ session, body }) =>
+  "/console/service/resume": async ({ session, body }) =>
     resumeUpdate(session, idOf(body), optionsOf(body)),
-  "/console/service/rollback-preview": ({ session, body }) =>
+  "/console/service/rollback-preview": async ({ session, body }) =>
     previewRollback(session, idOf(body), optionalField(body, "to", countField)),
-  "/console/service/rollback": ({ session, body }) =>
+  "/console/service/rollback": async ({ session, body }) =>
     rollBackService(session, idOf(body), {
       ...optionsOf(body),
       to: optionalField(body, "to", countField),

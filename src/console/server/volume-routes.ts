@@ -17,10 +17,10 @@ export const volumeRoutes: Readonly<Record<string, JsonRoute>> = {
       detached,
     );
   },
-  "/console/volume/backup": ({ session, body }) =>
+  "/console/volume/backup": async ({ session, body }) =>
     backUpVolume(session, textField(body, "name"), detached),
   // `at` and `volumes` are those of the plan that the user has confirmed.
-  "/console/volume/restore": ({ session, body }) => {
+  "/console/volume/restore": async ({ session, body }) => {
     const query = {
       at: textField(body, "at"),
       volumes: textField(body, "volumes"),

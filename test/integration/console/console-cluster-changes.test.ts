@@ -26,7 +26,8 @@ describe("changes of nodes and services in the console", function () {
   const create = "service create -q --stop-signal KILL --update-monitor 1s";
 
   before(async () => {
-    cluster = await TestCluster.create({ managers: 1, workers: 1, images: [{}] });
+    const versions = ["1", "2"].map((version) => ({ tag: `store:${version}`, files: { version } }));
+    cluster = await TestCluster.create({ managers: 1, workers: 1, images: [{}, ...versions] });
     server = new ConsoleProcess(["-H", `unix://${cluster.first.socket}`]);
     browser = await TestBrowser.launch();
     page = await browser.open(await server.newAddress());
@@ -101,6 +102,25 @@ describe("changes of nodes and services in the console", function () {
     await closed();
     const { TaskTemplate, Mode } = (await serviceOf(cluster.first, "web")).Spec;
     assert.deepEqual([TaskTemplate.ForceUpdate, Mode.Replicated?.Replicas], [before + 1, 2]);
+  });
+
+  it("gives a database an older image only once the downgrade is accepted", async () => {
+    const database = "--name store --label skep.database=true --mount src=rows,dst=/data";
+    await run(`${create} ${database} store:1 sleep 3600`);
+    await run("service update -q --image store:2 store");
+    const image = async () =>
+      (await serviceOf(cluster.first, "store")).Spec.TaskTemplate.ContainerSpec?.Image ?? "";
+    await visit(page, "services/store");
+    await page.getByRole("heading", { name: "store", exact: true }).waitFor();
+    await press("Change image");
+    await dialog().getByRole("textbox", { name: "Image" }).fill("store:1");
+    await dialog().getByLabel("even if it cannot be found").check();
+    await submit();
+    await dialog().getByLabel("Accept downgrade:store").check();
+    assert.match(await image(), /^store:2/);
+    await submit();
+    await closed();
+    assert.match(await image(), /^store:1/);
   });
 
   it("does not claim that a node that is down became a manager", async () => {

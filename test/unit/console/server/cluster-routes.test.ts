@@ -7,7 +7,7 @@ import { jsonRoutes } from "../../../../src/console/server/routes.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
 import { aNode } from "../../../support/fakes/builders.ts";
 
-describe("the console's routes for nodes and services", () => {
+describe("the console's routes for nodes, services and volumes", () => {
   let daemon: ControlDaemon;
   let client: ApiClient;
   const skep = async (line: string) => (await daemon.skep(...line.split(" "))).output;
@@ -66,11 +66,29 @@ describe("the console's routes for nodes and services", () => {
   it("say that a node that is down is no manager yet, as the CLI does", async () => {
     const { texts } = await post("node/update", { id: "node2", role: "manager" });
     assert.match(texts.join("\n"), /^spare is down, so it has no vote/);
-    await skep("node demote spare");
+    const description = { ...aNode().description, hostname: "other" };
+    daemon.memory.seed("node", aNode({ id: "node3", description, status: { state: "DOWN" } }));
     assert.equal(
-      await skep("node promote spare"),
-      `WARNING: ${texts[0]}\nNode spare will become a manager when it is back.`,
+      await skep("node promote other"),
+      `WARNING: ${texts[0]?.replace("spare", "other")}\nNode other will become a manager when it is back.`,
     );
+  });
+
+  it("give up a volume's old host only if the page asks for it", async () => {
+    const queries: unknown[] = [];
+    const started = {
+      TransferID: "t",
+      Volumes: ["db"],
+      Backup: { ID: "abcd", Time: "2026-03-01T14:30:00Z" },
+    };
+    const record = async (_path: string, options?: { query?: { giveUpHost?: unknown } }) => {
+      queries.push(options?.query?.giveUpHost);
+      return started;
+    };
+    client = Object.assign(new ApiClient("unix:///unused"), { post: record });
+    for (const giveUpHost of [false, true])
+      await post("volume/restore", { name: "db", at: "abcd", volumes: "db", giveUpHost });
+    assert.deepEqual(queries, [undefined, 1]);
   });
 
   it("do not scale an autoscaled service", async () => {
