@@ -5,8 +5,8 @@ import { encodeFilters, type Filters } from "../client/routes/filters.ts";
 import { escapeControlInLines } from "../client/text/escape-control.ts";
 import { type CommonEvent, isCommonEvent, type OperationSession } from "../operations/session.ts";
 import { invalid } from "../project/values/values.ts";
-import { printProgress } from "./output/progress.ts";
 import { type Column, formatHelp, formatList, isTemplate } from "./text/list.ts";
+import { printProgress } from "./text/progress.ts";
 
 /** The daemon connection and terminal of a running command. */
 export interface Session extends OperationSession {
