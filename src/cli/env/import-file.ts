@@ -5,13 +5,13 @@ import { type OperationSession, warning } from "../../operations/session.ts";
 import type { EnvTarget } from "../../operations/variables/apply-change.ts";
 import { noContext } from "../../project/semantics/draft.ts";
 import { invalid } from "../../project/values/values.ts";
+import { checkEnvFile } from "../../project/variables/check-env-file.ts";
 import type { EnvCommand } from "../../project/variables/edit-stored.ts";
 import { isEnvFile, valuesIn } from "../../project/variables/env-texts.ts";
 import { type FileRole, roleOf } from "../../project/variables/import-role.ts";
 import { readInputs } from "../../project/variables/read-inputs.ts";
 import { importedFile } from "../../project/variables/stored-files.ts";
 import { openProject, type ProjectFlags } from "../project/open-project.ts";
-import { checkEnvFile } from "./parse-values.ts";
 
 export interface ImportFlags extends ProjectFlags {
   readonly as?: string;

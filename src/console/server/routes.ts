@@ -1,15 +1,10 @@
+import { deployDraft, fileText, previewDraft, stackFiles } from "./draft-routes.ts";
 import { nodeRoutes } from "./node-routes.ts";
 import { followApi } from "./proxy.ts";
 import { releaseDiff, rollBackStack, undoRelease } from "./release-routes.ts";
 import type { JsonRoute, SocketRoute } from "./route.ts";
 import { serviceRoutes } from "./service-routes.ts";
-import {
-  deployDraft,
-  fileText,
-  previewDraft,
-  removeNamedStack,
-  stackText,
-} from "./stack-routes.ts";
+import { removeNamedStack } from "./stack-routes.ts";
 import { serveTerminal } from "./terminal.ts";
 import { volumeRoutes } from "./volume-routes.ts";
 
@@ -22,9 +17,9 @@ export const jsonRoutes: Readonly<Record<string, JsonRoute>> = {
   "/console/release/diff": releaseDiff,
   "/console/release/rollback": rollBackStack,
   "/console/release/undo": undoRelease,
+  "/console/stack/files": stackFiles,
   "/console/stack/preview": previewDraft,
   "/console/stack/remove": removeNamedStack,
-  "/console/stack/text": stackText,
 };
 
 /** The console's WebSockets, by path. */

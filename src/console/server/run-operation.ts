@@ -3,13 +3,15 @@ import { parseAnswers } from "../../api/syntax/findings.ts";
 import type { PreviewJson } from "../../api/wire/console.ts";
 import { field } from "../../base/json-field.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
+import type { DeployEvent } from "../../operations/deploy/context.ts";
 import type { ChangeGuardFlags } from "../../operations/guard/choose-action.ts";
 import { unansweredIn } from "../../operations/guard/review-findings.ts";
-import type { ReleaseSession } from "../../operations/releases/events.ts";
 import { changesText } from "../../operations/releases/release-texts.ts";
-import { isMessage, type Message } from "../../operations/session.ts";
+import { isMessage, type Message, type OperationSession } from "../../operations/session.ts";
 import { textField } from "./fields.ts";
 import { type JsonCall, maskFindings, type SocketCall } from "./route.ts";
+
+type DeploySession = OperationSession<DeployEvent>;
 
 /** The answers that the user has ticked: the field `accept`, with names separated by commas. */
 export function answersOf(body: unknown): { readonly accept: string[] } {
@@ -23,7 +25,7 @@ export function answersOf(body: unknown): { readonly accept: string[] } {
  */
 export async function previewOrRun<T>(
   call: JsonCall,
-  operation: (session: ReleaseSession, options: ChangeGuardFlags) => Promise<T>,
+  operation: (session: DeploySession, options: ChangeGuardFlags) => Promise<T>,
 ): Promise<PreviewJson | T> {
   const answers = answersOf(call.body);
   const { preview } = await previewOperation(call, (session) =>
@@ -37,7 +39,7 @@ export async function previewOrRun<T>(
 /** Collects what a dry run says, with stored values masked. Its result is not masked. */
 export async function previewOperation<T>(
   { session }: Pick<JsonCall, "session">,
-  dryRun: (session: ReleaseSession) => Promise<T>,
+  dryRun: (session: DeploySession) => Promise<T>,
 ): Promise<{ readonly result: T; readonly preview: PreviewJson }> {
   const messages: Message[] = [];
   let diff = "";
@@ -60,7 +62,7 @@ export async function previewOperation<T>(
 }
 
 /** The session of a socket route. It sends the lines that the CLI prints to a pipe. */
-export function streamingSession({ session, socket }: SocketCall): ReleaseSession {
+export function streamingSession({ session, socket }: SocketCall): DeploySession {
   const send = (text: string) => socket.send(Buffer.from(`${session.masks.message(text)}\n`));
   return {
     ...session,

@@ -3,6 +3,7 @@ import { relative, resolve } from "node:path";
 import { findingName } from "../../api/syntax/findings.ts";
 import { movedPath } from "../../api/syntax/moved-path.ts";
 import { isOwnSource, isSoleCheckout, senderOfRelease } from "../../project/checkout/checkout.ts";
+import { consoleEditFindings } from "../../project/undo-checks/console-edits.ts";
 import type { Finding } from "../../project/undo-checks/finding.ts";
 import { dotenvsOf } from "../../project/variables/env-texts.ts";
 import type { Redeploy } from "../../project/variables/recorded/build-records.ts";
@@ -57,7 +58,11 @@ export function compareSources(
       isGone: !exists(Path) && (Owner === gitOwner || isOwn(Owner)),
       hasEffect: missedFiles.includes(Path),
     }));
-  return { findings, unreadFiles: [...composeFiles, ...envFiles] };
+  const { Files } = redeploy.reading.inputs;
+  const edits = redeploy.groups
+    .filter((group) => group.services.some((name) => services.includes(name)))
+    .flatMap(({ inputs }) => consoleEditFindings(project.stack, inputs.Files, Files));
+  return { findings: [...findings, ...edits], unreadFiles: [...composeFiles, ...envFiles] };
 }
 
 /** The findings for a one-off container that is built from the checkout. It makes no release for the leader to check. */

@@ -3,6 +3,7 @@ import type { RouteJson } from "../../api/wire/route.ts";
 import { normalizeArchitecture } from "../../base/architectures.ts";
 import type { StackPlan } from "../../project/plan/plan-stack.ts";
 import type { BuiltImage } from "../../project/plan/resolve-images.ts";
+import { missingValues } from "../../project/variables/recorded/changed-variables.ts";
 import { undoGuard } from "../checkout/undo-guard.ts";
 import { keptFileLines } from "../plan/kept-files.ts";
 import type { Project } from "../project/project.ts";
@@ -89,7 +90,8 @@ async function runSteps(context: DeployContext): Promise<DeployResult> {
   const inputs = await readInputs(context);
   const { checkoutDeploy, running } = inputs;
   const { plan, request, built, recentServices } = await planRelease(context, inputs);
-  const guard = undoGuard(running.releases, checkoutDeploy?.findings ?? [], built.model);
+  const findings = checkoutDeploy?.findings ?? missingValues(inputs.compose.redeploy);
+  const guard = undoGuard(running.releases, findings, built.model);
   const created = await submitRelease(session, stack, request, options, { guard });
   if (!options.dryRun) await checkoutDeploy?.sentFiles?.save();
   for (const line of keptFileLines(created.KeptFiles, project.draft ? undefined : plan))

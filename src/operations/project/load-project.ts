@@ -56,12 +56,12 @@ export async function loadProject(
   options: UpOptions,
   named: readonly string[] = [],
 ): Promise<LoadedProject> {
-  const { stack } = project;
+  const { stack, draft } = project;
   const baseContext = { ...noContext, stack, named, convertsAll: options.asCompose ?? false };
   const [services, nodes, { values, current, lines }, releases] = await Promise.all([
     listStackServices(session, stack),
     readNodeCapabilities(session),
-    readDeployValues(session, project, options.envFrom),
+    draft?.variables ?? readDeployValues(session, project, options.envFrom),
     // The deploy itself reports this error.
     session.client.releases.list(stack).catch(() => []),
   ]);
@@ -74,17 +74,19 @@ export async function loadProject(
     nodes,
   };
   const preview = openPreview(session, project, options, values);
-  const checkout = project.draft?.checkout ?? checkoutOf(project, preview.isWithheld);
-  const reading = readCheckout(
+  const checkout = draft?.checkout ?? checkoutOf(project, preview.isWithheld);
+  const read = readCheckout(
     checkout,
     values ?? { Stored: {}, Imports: noImports, Release: 0, Hidden: [] },
-    (setting) => ({ ...context, profiles: profilesOf(setting, options) }),
+    (setting) => ({ ...context, profiles: draft?.profiles ?? profilesOf(setting, options) }),
   );
-  const { model, problems, setting, inputs, store } = reading;
-  session.hide?.(secretValues(inputs, [stack, ...project.sources.map(({ text }) => text)]));
+  const { problems } = read;
+  session.hide?.(secretValues(read.inputs, [stack, ...project.sources.map(({ text }) => text)]));
   checkNothingHidden(project.sources, context.deployedSpecs);
   problems.refuseDropped();
   problems.check();
+  const reading = draft?.complete(read) ?? read;
+  const { model, setting, inputs, store } = reading;
   const notes = upNotes(model, reading.context, options);
   const variableNotes = checkoutNotes(checkout, reading);
   const releasedNames = releasedServices(releases, services).map(({ Spec }) => Spec.Name);
@@ -99,7 +101,7 @@ export async function loadProject(
     secretVersions: versions,
     setting,
     preview,
-    revision: project.draft?.revision ?? values?.Revision,
+    revision: values?.Revision,
     inputs: current && { ...inputs, ...changeFields(current, store.after), Preview: preview.kind },
     lines: [...lines, ...variableNotes.lines, ...notes.lines, ...retainedFileNotes],
     warnings: [...problems.warnings.map(problemLine), ...variableNotes.warnings, ...notes.warnings],

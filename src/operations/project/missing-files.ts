@@ -6,8 +6,7 @@ import type { Project } from "./project.ts";
 
 /**
  * Returns a predicate for whether a secret or config whose file is missing may keep its deployed content. That is
- * allowed if the file is git-ignored or outside the repository. Each such case is passed to `report`. A draft
- * has only the files that the user has attached, so it keeps all others.
+ * allowed if the file is git-ignored or outside the repository. Each such case is passed to `report`.
  */
 export function missingFileFallback(
   { folder, draft }: Project,
@@ -18,7 +17,11 @@ export function missingFileFallback(
   return (noun, name, path) => {
     const deployed = currentRelease?.[noun === "secret" ? "Secrets" : "Configs"];
     if (!deployed?.some(({ Name }) => Name === name)) return false;
-    if (draft) return true;
+    if (draft) {
+      if (draft.keepsAnyFile)
+        report(`${noun} ${name}: keeps its content, unless you attach its file`);
+      return draft.keepsAnyFile;
+    }
     const repoRoot = findGitRoot(folder);
     if (repoRoot === undefined) return false;
     const belongsInGit = isBelow(path, repoRoot) && !gitWouldIgnore(repoRoot, [path]).has(path);

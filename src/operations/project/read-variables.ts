@@ -1,6 +1,5 @@
 import { existsSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
-import type { StackValuesJson } from "../../api/wire/variables.ts";
 import { decodeText } from "../../base/decode-text.ts";
 import { checkoutName } from "../../client/connection/client-name.ts";
 import { findGitRoot, gitTracks } from "../../project/checkout/git-ignored.ts";
@@ -11,17 +10,8 @@ import type { Checkout } from "../../project/variables/read-inputs.ts";
 import { secretValues, storedNames } from "../../project/variables/stored-files.ts";
 import type { OperationSession } from "../session.ts";
 import { readValuesIfAllowed } from "../stacks/stored-values.ts";
-import type { Project } from "./project.ts";
+import type { DeployValues, Project } from "./project.ts";
 import { readBytes } from "./read-files.ts";
-
-/** The stored variables that a deploy uses in addition to its files. */
-export interface DeployValues {
-  /** Undefined if the user may not read them. The deploy itself reports that. */
-  readonly values: StackValuesJson | undefined;
-  /** The stack's own, without those that `--env-from` copies. */
-  readonly current: StackValuesJson | undefined;
-  readonly lines: readonly string[];
-}
 
 /**
  * Reads the stack's variables and, on its first deploy, copies those of the stack `from`. Registers them for redaction.

@@ -3,12 +3,12 @@ import { abbreviateNames } from "../undo-checks/finding.ts";
 import { valuesIn } from "./env-texts.ts";
 import type { LoadedCheckout } from "./loaded-checkout.ts";
 import type { Checkout } from "./read-inputs.ts";
-import { gitOwner, referenceDefinitions } from "./sources.ts";
+import { consoleOwner, gitOwner, referenceDefinitions } from "./sources.ts";
 import { importedAt, overridesOf, removedNames } from "./stored-files.ts";
 
 /** Tells the user what a deploy stores, and where it uses the store instead of the checkout. Never contains values. */
 export function checkoutNotes(
-  { folder, shell }: Checkout,
+  { folder, shell, owner }: Checkout,
   reading: LoadedCheckout,
 ): { readonly lines: string[]; readonly warnings: string[] } {
   const { inputs, context, outcomes, ownFiles, staleInShell, referenced, unknown } = reading;
@@ -16,6 +16,8 @@ export function checkoutNotes(
     names.length === 0
       ? []
       : `Kept ${abbreviateNames(names)} as stored, although ${source} differs; to change that, run \`skep env ${verb} -p ${context.stack} ${names[0]}\``;
+  // The console lacks all env files that are not attached, and has the shell that the last deploy recorded.
+  const isConsole = owner === consoleOwner;
   const overrides = overridesOf(inputs, context.stack);
   const removed = removedNames(inputs);
   const overriddenInGit = ownFiles.local
@@ -44,7 +46,7 @@ export function checkoutNotes(
     ...[keptLine(staleInShell, "the shell")].flat(),
     ...overriddenInGit,
     ...ownFiles.retained
-      .filter(({ Path, Text }) => Text !== "" || importedAt(inputs, Path))
+      .filter(({ Path, Text }) => !isConsole && (Text !== "" || importedAt(inputs, Path)))
       .map(({ Path }) => `Kept the stack's ${Path}, which this checkout lacks`),
     ...[...reading.missing]
       .filter(isRequired)
@@ -58,7 +60,9 @@ export function checkoutNotes(
   const warnings = [];
   if (overriddenByShell.length > 0)
     warnings.push(
-      `the environment of this command overrides the stored ${overriddenByShell.join(", ")}, for this deploy only`,
+      isConsole
+        ? `the shell of an earlier deploy still overrides the stored ${overriddenByShell.join(", ")}`
+        : `the environment of this command overrides the stored ${overriddenByShell.join(", ")}, for this deploy only`,
     );
   if (unknown.length > 0)
     warnings.push(

@@ -6,6 +6,8 @@ import { importedAt, overridesOf, removedNames, storedDotenvs } from "./stored-f
 
 /** The recorded owner of a file that git tracks. */
 export const gitOwner = "git";
+/** The name under which the console counts as a checkout. */
+export const consoleOwner = "console";
 
 /** A value that one source gives a variable. References to other variables are not expanded. */
 export interface Definition {

@@ -279,7 +279,7 @@ describe("the console's service page, terminal and stack editor", function () {
     assert.deepEqual(must(task, "a task").Spec.ContainerSpec?.Env, ["GREETING=grüß"]);
   });
 
-  it("starts from the running stack, and refuses an outdated preview", async () => {
+  it("starts from the stored file, and refuses an outdated draft", async () => {
     await visit(page, "stacks");
     await page.getByRole("link", { name: "shop", exact: true }).click();
     await button("Show and edit").click();
@@ -291,8 +291,11 @@ describe("the console's service page, terminal and stack editor", function () {
     await see("~ deploy.replicas: 1 -> 2");
     await setVersion(cluster.first, "shop_api", "2");
     await button("Deploy").click();
-    await see("The cluster has changed since the preview");
+    await see("stack shop has changed since you opened its files");
     assert.equal((await serviceOf(cluster.first, "shop_api")).Spec.Mode.Replicated?.Replicas, 1);
+    await button("Preview").click();
+    await button("Load the current state").click();
+    await see("The files lack what");
   });
 
   it("deploys a harmful change only once its finding is accepted", async () => {
@@ -362,7 +365,7 @@ describe("the console's service page, terminal and stack editor", function () {
       ] as const)
         assert.deepEqual(await offeredAt(path, text), [], path);
       await button("Show").click();
-      assert.match(await page.getByRole("textbox", { name: "Compose file" }).inputValue(), /web:/);
+      assert.match(await page.getByRole("textbox", { name: "compose.yaml" }).inputValue(), /web:/);
       await assertAccessible(page, "reader-stack");
     });
 

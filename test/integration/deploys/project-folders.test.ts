@@ -7,8 +7,10 @@ import type { SecretJson } from "../../../src/api/wire/secret.ts";
 import { must } from "../../../src/base/assert.ts";
 import { tryCommand } from "../../../src/base/command.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
+import { previewDraft, stackFiles } from "../../../src/console/server/draft-routes.ts";
 import { requestSession } from "../../../src/console/server/request-session.ts";
-import { previewDraft, stackText } from "../../../src/console/server/stack-routes.ts";
+import { readState } from "../../../src/operations/stacks/stack-state.ts";
+import { exportStack } from "../../../src/project/export/export-stack.ts";
 import { getJson, nodeIdOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
@@ -138,13 +140,16 @@ describe("the files and folders of a project", function () {
     const client = new ApiClient(`unix://${manager.socket}`);
     const { signal } = new AbortController();
     const call = { client, signal, session: requestSession(client, signal) };
-    for (const text of [await stackText({ ...call, body: { name: "site" } }), compose]) {
+    const { files, base } = await stackFiles({ ...call, body: { name: "site" } });
+    assert.deepEqual(files, [{ path: "compose.yaml", text: compose }]);
+    for (const text of [exportStack("site", await readState(call.session, "site")), compose]) {
+      const sources = [{ path: "compose.yaml", text }];
       const { errors, plan } = await previewDraft({
         ...call,
-        body: { name: "site", text, variables: "" },
+        body: { name: "site", base, sources, variables: "" },
       });
       assert.deepEqual(errors, []);
-      assert.doesNotMatch(must(plan, "a plan").diff, /Mounts|Secrets|secret/);
+      assert.doesNotMatch(must(plan, "a plan").diff, /volumes|Mounts|secret/i);
     }
   });
 

@@ -16,7 +16,6 @@ import { HostClock } from "../world/sim-clock.ts";
 import { Timeline } from "../world/sim-timeline.ts";
 import { builtImages } from "./stand-ins/builder.ts";
 import { heads } from "./stand-ins/git.ts";
-import { consoleTime } from "./stand-ins/session-of.ts";
 import { startWorker } from "./worker.ts";
 
 const timeMaxMs = 3_600_000;
@@ -65,7 +64,6 @@ export class SimGround implements Ground {
   constructor(folder: string) {
     this.#folder = folder;
     builtImages.clear();
-    consoleTime.now = () => this.clock.now();
     // A command that has waited for long polls less often, which saves CPU time.
     commandTime.sleep = (ms) =>
       this.sleep(Math.max(ms, (this.clock.now() - this.#commandStartMs) / 3));

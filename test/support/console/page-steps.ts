@@ -26,7 +26,7 @@ export async function draftStack(page: Page, name: string, text: string): Promis
   await visit(page, "stacks");
   await page.getByText("New stack").click();
   await page.getByLabel("Name of the stack").fill(name);
-  await page.getByLabel("YAML").fill(text);
+  await page.getByLabel("YAML", { exact: true }).fill(text);
 }
 
 /** Opens the editor of a running stack, and applies `edit` to its compose file. */
@@ -37,7 +37,7 @@ export async function editStack(
 ): Promise<void> {
   await visit(page, `stacks/${name}`);
   await press(page, "Show and edit");
-  const editor = page.getByLabel("YAML");
+  const editor = page.getByLabel("YAML", { exact: true });
   await editor.fill(edit(await editor.inputValue()));
 }
 

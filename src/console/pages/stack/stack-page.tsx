@@ -66,8 +66,8 @@ export function StackPage({ name }: Props) {
       <Problems matches={concernsStack(name, services, [...tasks.values()])} />
       {services.length === 0 && (
         <Empty>
-          This stack has no services. Run <code>skep deploy -p {name}</code> in its project's
-          folder.
+          This stack has no services. Deploy a compose file in the editor below, or with{" "}
+          <code>skep deploy -p {name}</code>.
         </Empty>
       )}
       <Addresses stack={name} services={services} />

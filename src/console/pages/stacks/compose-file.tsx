@@ -1,28 +1,33 @@
 import { useAllowed } from "../state/use-allowed.ts";
 import "./stacks.css";
 import { useState } from "preact/hooks";
+import type { StackFilesJson } from "../../../api/wire/console-stack.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
 import { Card, Empty, ErrorNotice, Page } from "../components/page.tsx";
 import { useConsoleCall } from "../state/use-console-call.ts";
-import { getDraft, newDraft, saveDraft } from "./drafts.ts";
+import { getDraft, saveDraft } from "./drafts.ts";
+import { beginEdit } from "./edit.ts";
+import { Notes, ReadOnlySources } from "./sources.tsx";
 import { StackEditor } from "./stack-editor.tsx";
 import { newStack } from "./stack-list.tsx";
+
+const noFiles = { files: [{ path: "compose.yaml", text: "" }], base: "", release: 0, notes: [] };
 
 export function NewStackPage() {
   const mayCreate = useAllowed(["stack.create"]);
   return (
     <Page title="New stack">
-      {mayCreate && <StackEditor page={newStack} start={newDraft("", "")} />}
+      {mayCreate && <StackEditor page={newStack} start={beginEdit("", noFiles)} />}
       {mayCreate === false && <Empty>Your rights do not allow you to deploy a stack.</Empty>}
     </Page>
   );
 }
 
-/** The compose file editor for a running stack. Initially collapsed, unless there is a draft. */
+/** The editor of a stack's compose files. Initially collapsed, unless there is a draft. */
 export function ComposeFile({ name }: { readonly name: string }) {
   const [resetCount, setResetCount] = useState(0);
   const [isOpen, setOpen] = useState(getDraft(name) !== undefined);
-  const mayEdit = useAllowed(["stack.deploy", name]);
+  const mayEdit = useAllowed(["stack.deploy", name]) ?? false;
   const reset = async () => {
     saveDraft(name, undefined);
     setResetCount(resetCount + 1);
@@ -35,38 +40,33 @@ export function ComposeFile({ name }: { readonly name: string }) {
     );
     return (
       <Card title="Compose file" actions={button}>
-        <p class="muted">It has the values of all variables, which may be passwords.</p>
+        <p class="muted">It may contain passwords.</p>
       </Card>
     );
   }
-  if (!mayEdit) return <ReadOnlyStack name={name} />;
   return (
     <>
-      <div class="row end">
-        <ConfirmButton label="Start over" needs={null} title="Discard your edits" action={reset}>
-          <p>The editor gets the current settings of the running services.</p>
-        </ConfirmButton>
-      </div>
-      <RunningStack key={resetCount} name={name} />
+      {mayEdit && (
+        <div class="row end">
+          <ConfirmButton label="Start over" needs={null} title="Discard your edits" action={reset}>
+            <p>The editor gets the current files of the stack.</p>
+          </ConfirmButton>
+        </div>
+      )}
+      <OpenedFiles key={resetCount} name={name} mayEdit={mayEdit} />
     </>
   );
 }
 
-function RunningStack({ name }: { readonly name: string }) {
-  const { value, error } = useConsoleCall<string>("/console/stack/text", { name });
-  if (value === undefined) return <ErrorNotice error={error} />;
-  const text = `# Generated from the running services.\n${value}`;
-  return <StackEditor page={name} start={newDraft(name, text)} />;
-}
-
-function ReadOnlyStack({ name }: { readonly name: string }) {
-  const { value, error } = useConsoleCall<string>("/console/stack/text", { name });
+function OpenedFiles({ name, mayEdit }: { readonly name: string; readonly mayEdit: boolean }) {
+  const { value, error } = useConsoleCall<StackFilesJson>("/console/stack/files", { name });
+  const start = getDraft(name) ?? (value && beginEdit(name, value));
+  if (mayEdit && start) return <StackEditor page={name} start={start} />;
   return (
     <Card title="Compose file">
       <ErrorNotice error={error} />
-      {value && (
-        <textarea aria-label="Compose file" class="mono" readOnly rows={16} value={value} />
-      )}
+      <Notes texts={value?.notes ?? []} />
+      <ReadOnlySources sources={value?.files ?? []} />
     </Card>
   );
 }

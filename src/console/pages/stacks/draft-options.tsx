@@ -11,7 +11,7 @@ interface Props {
   readonly edit: (change: Partial<StackDraftJson>) => void;
 }
 
-/** The variables and files that the compose file may read, and the flags of `stack deploy`. */
+/** The variables and files that the compose file may read, and the flags of `skep deploy`. */
 export function DraftOptions({ draft, edit }: Props) {
   const { error, run } = useAction();
   const attach = async (chosen: readonly File[]): Promise<void> => {
@@ -29,7 +29,7 @@ export function DraftOptions({ draft, edit }: Props) {
   return (
     <>
       <label class="field">
-        Variables, as in a .env file
+        Variables to add or change, as in a .env file
         <textarea
           rows={2}
           placeholder="TAG=1.2"
@@ -51,7 +51,7 @@ export function DraftOptions({ draft, edit }: Props) {
             {name} ×
           </button>
         ))}
-        <span class="muted">for secrets, configs and env_file</span>
+        <span class="muted">for new content of secrets, configs and env_file</span>
       </div>
       <ErrorNotice error={error} />
       <label>
@@ -60,7 +60,8 @@ export function DraftOptions({ draft, edit }: Props) {
           checked={draft.prune}
           onChange={() => edit({ prune: !draft.prune })}
         />{" "}
-        Remove services that are not in the file (<code class="unbroken">--prune</code>)
+        Also remove services that are not part of the current release (
+        <code class="unbroken">--prune</code>)
       </label>
       <label>
         <input

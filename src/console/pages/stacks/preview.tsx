@@ -1,26 +1,31 @@
 import type { StackPreviewJson, StackProblemJson } from "../../../api/wire/console-stack.ts";
 import { Answers } from "../components/answers.tsx";
 import { Diff } from "../components/diff.tsx";
+import { Notes } from "./sources.tsx";
 
 interface Props {
   readonly preview: StackPreviewJson;
   /** Whether the draft was edited after this preview. */
   readonly isStale: boolean;
-  readonly goTo: (line: number) => void;
+  readonly hasSeveralFiles: boolean;
+  readonly goTo: (place: NonNullable<StackProblemJson["place"]>) => void;
 }
 
-/** The problems of a draft, and what its deployment would do. */
-export function Preview({ preview: { errors, warnings, questions, plan }, isStale, goTo }: Props) {
-  const item = ({ line, message }: StackProblemJson) => (
-    <p key={`${line} ${message}`}>
-      {line && (
-        <button type="button" class="line-link" onClick={() => goTo(line)}>
-          Line {line}
+/** The problems of a draft, and what its deploy would do. */
+export function Preview({ preview, isStale, hasSeveralFiles, goTo }: Props) {
+  const { errors, warnings, notes, questions, plan } = preview;
+  const item = ({ place, message }: StackProblemJson) => (
+    <p key={`${place?.path} ${place?.line} ${message}`}>
+      {place && (
+        <button type="button" class="line-link" onClick={() => goTo(place)}>
+          Line {place.line}
+          {hasSeveralFiles && ` of ${place.path}`}
         </button>
       )}{" "}
       {message}
     </p>
   );
+  const withoutDiff = plan?.hasChanges ? "no service changes; the edit is stored" : "no changes";
   return (
     <>
       {isStale && (
@@ -39,12 +44,15 @@ export function Preview({ preview: { errors, warnings, questions, plan }, isStal
           {warnings.map(item)}
         </div>
       )}
+      <Notes texts={notes} />
       {plan && (
         <>
           <h3>Diff</h3>
-          <Diff text={plan.diff || "no changes"} />
-          <h3>Dry run</h3>
-          <Diff text={plan.placement} />
+          <Diff text={plan.diff || withoutDiff} />
+          {plan.order.length > 0 && <h3>Order</h3>}
+          <Notes texts={plan.order} />
+          {plan.placement && <h3>Dry run</h3>}
+          {plan.placement && <Diff text={plan.placement} />}
         </>
       )}
     </>

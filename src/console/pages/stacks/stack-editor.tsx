@@ -1,36 +1,41 @@
-import { useRef, useState } from "preact/hooks";
-import type { StackDraftJson, StackPreviewJson } from "../../../api/wire/console-stack.ts";
+import { useState } from "preact/hooks";
+import type {
+  StackDraftJson,
+  StackFilesJson,
+  StackPreviewJson,
+} from "../../../api/wire/console-stack.ts";
 import { callConsole } from "../api/client.ts";
 import { openSocket } from "../api/socket.ts";
 import { acceptedIn } from "../components/answers.tsx";
 import { Card, Empty, ErrorNotice } from "../components/page.tsx";
 import { useAction } from "../state/use-action.ts";
-import { CodeArea, selectLine } from "./code-area.tsx";
-import { DraftOptions, FileButton, readUploadedText } from "./draft-options.tsx";
+import { DraftFiles, type Place } from "./draft-files.tsx";
 import { getDraft, saveDraft } from "./drafts.ts";
+import { beginEdit, type Edit, hasSource, rebaseEdit } from "./edit.ts";
 import { Preview } from "./preview.tsx";
-import { StackServices } from "./stack-list.tsx";
+import { newStack, StackServices } from "./stack-list.tsx";
 
 interface Props {
   /** The key under which the draft is saved. */
   readonly page: string;
-  /** The initial draft. If its name is empty, the editor shows a name field. */
-  readonly start: StackDraftJson;
+  readonly start: Edit;
 }
 
-/** Edits a compose file. It deploys only a draft whose preview the user has seen. */
+/** Edits a stack's compose files. It deploys only a draft whose preview the user has seen. */
 export function StackEditor({ page, start }: Props) {
-  const [draft, setDraft] = useState(getDraft(page) ?? start);
+  const [edit, setEdit] = useState(getDraft(page) ?? start);
+  const { draft } = edit;
   const [lastPreview, setLastPreview] = useState<StackPreviewJson & { draft: StackDraftJson }>();
   const [progress, setProgress] = useState("");
-  const { busy, error, run } = useAction();
-  const area = useRef<HTMLTextAreaElement>(null);
-  const edit = (change: Partial<StackDraftJson>): void =>
-    setDraft((old) => {
-      const next = { ...old, ...change };
-      saveDraft(page, next);
-      return next;
-    });
+  const [place, setPlace] = useState<Place>();
+  const { busy, error, run } = useAction(`The deploy of ${draft.name}`);
+  // The saved draft is the newest, also after this component is gone.
+  const update = (next: (old: Edit) => Edit): void => {
+    const updated = next(getDraft(page) ?? edit);
+    saveDraft(page, updated);
+    setEdit(updated);
+  };
+  const loadFiles = () => callConsole<StackFilesJson>("/console/stack/files", { name: draft.name });
   const preview = async (): Promise<void> => {
     setProgress("");
     setLastPreview(undefined);
@@ -38,6 +43,22 @@ export function StackEditor({ page, start }: Props) {
       ...(await callConsole<StackPreviewJson>("/console/stack/preview", draft)),
       draft,
     });
+  };
+  const rebase = async (): Promise<void> => {
+    const current = await loadFiles();
+    update((old) => rebaseEdit(old, current));
+    setLastPreview(undefined);
+  };
+  // The edit continues from the files that its own deploy has stored, which a failed first deploy does too.
+  const continueAfter = async (hasSucceeded: boolean): Promise<void> => {
+    const current = await loadFiles().catch(() => undefined);
+    const isOwn = current?.files.every((file) => hasSource(draft.sources, file));
+    const isEdited = (getDraft(page) ?? edit).draft !== draft;
+    if (hasSucceeded && !isEdited) {
+      saveDraft(page, undefined);
+      if (current) setEdit(beginEdit(draft.name, current));
+    } else if (current && isOwn && (hasSucceeded || current.release === 0))
+      update((old) => ({ ...old, opened: current, draft: { ...old.draft, base: current.base } }));
   };
   const deploy = async (accept: string): Promise<void> => {
     setLastPreview(undefined);
@@ -50,20 +71,20 @@ export function StackEditor({ page, start }: Props) {
       new AbortController().signal,
     );
     socket.send(JSON.stringify({ ...draft, diff: lastPreview?.plan?.diff, accept }));
-    await socket.ended;
-    // Discard the saved draft, unless it was edited during the deployment.
-    if (getDraft(page) === draft) saveDraft(page, undefined);
+    await socket.ended.catch(async (cause: unknown) => {
+      await continueAfter(false);
+      throw cause;
+    });
+    await continueAfter(true);
     print(`Stack ${draft.name} is deployed.`);
   };
   // Sending registry credentials is worth a deployment even if nothing else changes.
   const mayDeploy =
     lastPreview?.draft === draft &&
-    lastPreview.errors.length === 0 &&
-    (lastPreview.plan?.hasChanges || draft.withRegistryAuth);
+    lastPreview.plan !== undefined &&
+    (lastPreview.plan.hasChanges || draft.withRegistryAuth);
   // Their checkboxes are required for a deploy, but not for another preview.
   const hasQuestions = Boolean(lastPreview?.questions?.length);
-  const open = ([file]: readonly File[]) =>
-    file && run(async () => edit({ text: await readUploadedText(file) }));
   const buttons = (
     <>
       <button type="submit" formNoValidate={hasQuestions} aria-disabled={busy}>
@@ -90,29 +111,29 @@ export function StackEditor({ page, start }: Props) {
         run(preview);
       }}
     >
-      <Card title="Compose file" actions={<FileButton label="Open file" onFiles={open} />}>
-        {start.name === "" && (
-          <label class="field">
-            Name of the stack
-            <input
-              required
-              autocapitalize="off"
-              value={draft.name}
-              onInput={(event) => edit({ name: event.currentTarget.value.trim() })}
-            />
-          </label>
-        )}
-        <CodeArea area={area} text={draft.text} onText={(text) => edit({ text })} />
-        <DraftOptions draft={draft} edit={edit} />
-      </Card>
+      <DraftFiles
+        edit={edit}
+        hasNameField={page === newStack}
+        place={place}
+        onPlace={setPlace}
+        change={(change) => update((old) => ({ ...old, draft: { ...old.draft, ...change } }))}
+      />
       <Card title="Changes" actions={buttons}>
         <ErrorNotice error={error} />
         {lastPreview && (
           <Preview
             preview={lastPreview}
             isStale={lastPreview.draft !== draft}
-            goTo={(line) => selectLine(area.current, line)}
+            hasSeveralFiles={draft.sources.length > 1}
+            goTo={(target) => setPlace({ ...target })}
           />
+        )}
+        {lastPreview?.isOutdated && (
+          <p>
+            <button type="button" onClick={() => run(rebase)}>
+              Load the current state
+            </button>
+          </p>
         )}
         {progress && <pre role="status">{progress}</pre>}
         {progress && <StackServices name={draft.name} />}

@@ -68,7 +68,7 @@ export function changedVariables(
   return {
     findings: [
       ...claims,
-      ...missingValues(last.inputs, reading),
+      ...missingValues({ reading, groups }),
       ...(fromShell.length > 0 ? [{ kind: "variable" as const, text }] : []),
     ],
     missedFiles: changes.flatMap(({ from }) => from?.path || []),
@@ -102,8 +102,8 @@ function valuesFinding(path: string, text: string): Finding {
   return { kind: "values", name: valuesName(path), text };
 }
 
-// The values that are known to exist, but only in another checkout.
-function missingValues(last: InputsJson, reading: Reading): Finding[] {
+/** The findings about values that are known to exist, but only in another checkout. */
+export function missingValues({ reading, groups: [{ inputs: last }] }: Redeploy): Finding[] {
   const { inputs, context, referenced, variables, ownFiles } = reading;
   const omitted = ownFiles.retained.flatMap(({ Path, OmittedNames = [] }) => {
     const unset = OmittedNames.filter(

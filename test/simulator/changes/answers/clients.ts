@@ -2,7 +2,11 @@ import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
 import type { WebSocket } from "ws";
 import type { PreviewJson } from "../../../../src/api/wire/console.ts";
-import type { StackDraftJson, StackPreviewJson } from "../../../../src/api/wire/console-stack.ts";
+import type {
+  StackFilesJson,
+  StackPreviewJson,
+  StackSourceJson,
+} from "../../../../src/api/wire/console-stack.ts";
 import type { GuardFindingJson } from "../../../../src/api/wire/guard.ts";
 import { must } from "../../../../src/base/assert.ts";
 import { ApiError } from "../../../../src/client/routes/api-error.ts";
@@ -78,9 +82,16 @@ export class Clients {
     );
   }
 
-  /** Previews a draft in the editor, and deploys it. */
-  deployDraft(draft: StackDraftJson, accept: readonly string[]): Promise<Reply> {
-    return this.#reply(`console: deploy ${draft.text}, accepting [${accept}]`, async () => {
+  /** Edits the stack's files in the editor, previews them, and deploys them. */
+  async deployDraft(
+    edit: (files: readonly StackSourceJson[]) => StackSourceJson[],
+    accept: readonly string[],
+  ): Promise<Reply> {
+    const name = "shop";
+    const { files, base } = await this.#call<StackFilesJson>("/console/stack/files", { name });
+    const draft = { name, base, sources: edit(files), variables: "" };
+    const texts = draft.sources.map(({ text }) => text);
+    return await this.#reply(`console: deploy ${texts}, accepting [${accept}]`, async () => {
       const { errors, plan, questions } = await this.#call<StackPreviewJson>(
         "/console/stack/preview",
         draft,
@@ -106,7 +117,8 @@ export class Clients {
 
   #request() {
     const [client, signal] = [this.#ground.leader, this.#signal];
-    return { client, signal, session: requestSession(client, signal) };
+    const now = () => this.#ground.clock.now();
+    return { client, signal, session: { ...requestSession(client, signal), now } };
   }
 
   async #reply(

@@ -190,10 +190,15 @@ export class Deploys {
 
   async #deployDraft({ names }: Offer): ReturnType<Send> {
     const { project, clients } = this.#team;
-    const text = composeText(project, this.#head, true);
-    const draft = { name: "shop", text, variables: this.#liveEnv, files: {} };
+    const texts = filesOf(project, this.#head);
+    // The editor has the TAG of the last deploy's shell, so the file names the image itself.
+    const merged = composeText(project, this.#head, true).replace(/\$\{TAG:-(.*?)\}/, "$1");
     const reply = await clients.deployDraft(
-      { ...draft, prune: false, withRegistryAuth: false },
+      (files) =>
+        files.map(({ path, text }, index) => ({
+          path,
+          text: index === 0 ? merged : (texts[path] ?? text),
+        })),
       names,
     );
     return { reply, answers: { valid: project.onUndo === "warn" ? ["*"] : names } };

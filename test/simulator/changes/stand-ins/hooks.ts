@@ -6,7 +6,6 @@ const standIns = {
   "node:fs/promises": "../../data/stand-ins/files.js",
   "/src/operations/pause.js": "../../data/stand-ins/pause.js",
   "/src/operations/build/send-build.js": "./builder.js",
-  "/src/console/server/session-of.js": "./session-of.js",
   "/src/cli/relay/attach-run.js": "./attach-run.js",
   "/src/operations/project/git-commit.js": "./git.js",
   "/src/project/checkout/git-ignored.js": "./git.js",

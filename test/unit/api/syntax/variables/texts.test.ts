@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { maskOf } from "../../../../../src/api/syntax/variables/mask.ts";
-import { checkEnvFile, readVariableArguments } from "../../../../../src/cli/env/parse-values.ts";
+import { readVariableArguments } from "../../../../../src/cli/env/parse-values.ts";
+import { checkEnvFile } from "../../../../../src/project/variables/check-env-file.ts";
 import { envText, valuesIn } from "../../../../../src/project/variables/env-texts.ts";
 import { importedFile } from "../../../../../src/project/variables/stored-files.ts";
 
