@@ -6,7 +6,6 @@ import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { InputFileJson, InputsJson, StackValuesJson } from "../../api/wire/variables.ts";
 import { fewNames } from "../../base/lists.ts";
 import { exportStack } from "../../project/export/export-stack.ts";
-import { withStoredReferences } from "../../project/export/stored-references.ts";
 import type { StackState } from "../../project/specs/stack-state.ts";
 import { isEditable } from "../../project/undo-checks/console-edits.ts";
 import {
@@ -14,6 +13,7 @@ import {
   manualChangeText,
 } from "../../project/undo-checks/manual-changes.ts";
 import { hasComposeFiles } from "../../project/variables/recorded/replay.ts";
+import { withStoredReferences } from "../../project/variables/stored-references.ts";
 import type { OperationSession } from "../session.ts";
 import { listReleases } from "../stacks/release-calls.ts";
 import { readState } from "../stacks/stack-state.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { withStoredReferences } from "../../../src/project/export/stored-references.ts";
 import { importedFile } from "../../../src/project/variables/stored-files.ts";
+import { withStoredReferences } from "../../../src/project/variables/stored-references.ts";
 
 describe("a string of a generated compose file", () => {
   const Files = [

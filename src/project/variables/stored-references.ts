@@ -1,7 +1,7 @@
 import { maskOf } from "../../api/syntax/variables/mask.ts";
 import type { StackValuesJson } from "../../api/wire/variables.ts";
-import { importedAt, overridesOf } from "../variables/stored-files.ts";
-import { escapeDollars } from "./export-stack.ts";
+import { escapeDollars } from "../export/export-stack.ts";
+import { importedAt, overridesOf } from "./stored-files.ts";
 
 /**
  * Returns the function that writes a string of a generated compose file without a stored value in it. A value becomes a
