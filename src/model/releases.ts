@@ -12,11 +12,21 @@ export function releaseId(stack: string, number: number): string {
   return `${stack}/${number}`;
 }
 
-/** The retained releases of a stack, newest first. */
+/** The history of a stack: its retained releases, newest first. */
 export function releasesOf(view: ReleaseView, stack: string): Release[] {
+  return storedReleasesOf(view, stack).filter(({ isTransient }) => !isTransient);
+}
+
+/** Like `releasesOf`, with the transient releases that `stack deploy` makes. */
+export function storedReleasesOf(view: ReleaseView, stack: string): Release[] {
   return [...view.all("release")]
     .filter((release) => release.stack === stack)
     .sort((a, b) => b.number - a.number);
+}
+
+/** The release of a stack that is in progress, transient or not. */
+export function activeReleaseOf(view: ReleaseView, stack: string): Release | undefined {
+  return storedReleasesOf(view, stack).find(isReleaseInProgress);
 }
 
 /** Whether the leader still has to change services for the release. */

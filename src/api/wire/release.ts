@@ -63,6 +63,8 @@ export interface ReleaseRequestJson extends ReleaseOptionsJson {
   readonly Upgraded?: readonly string[];
   /** The full names of the `Services` on which a changed one depends without a condition. They are not updated last. */
   readonly Needed?: readonly string[];
+  /** Deploys as `stack deploy` does: waits only for dependencies, undoes nothing, and leaves no release in the history. */
+  readonly Transient?: boolean;
   /** As for --expires: "3d", "12h" or "never". */
   readonly Expires?: string;
   readonly Networks?: readonly object[];
@@ -200,6 +202,8 @@ export interface ReleaseProgressJson {
   readonly Note: string;
   /** What blocks the service, or the dependency that it waits for. */
   readonly Blocker?: BlockerJson | null;
+  /** In a transient release: the dependency that it waits for, and whether that waits for the transfer of a volume. */
+  readonly Awaits?: DependencyJson & { readonly IsTransferring: boolean };
 }
 
 export interface ReleaseJson {
@@ -221,6 +225,8 @@ export interface ReleaseJson {
   /** For a release that `skep env` has made: the names of the variables. */
   readonly ChangedVariables?: readonly string[];
   readonly IgnoresTraffic?: boolean;
+  /** The release is not listed, and is deleted a minute after its end. Its `Progress` has every service. */
+  readonly Transient?: boolean;
   /** The manual changes made while this was the newest release, oldest first. */
   readonly ByHand?: readonly ManualChangeJson[];
   /**

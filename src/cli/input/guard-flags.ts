@@ -6,12 +6,7 @@ import { parseChoice } from "../../project/values/values.ts";
 
 /** Adds `--accept`, `--on-undo` and `--yes`. */
 export function withChangeGuardFlags(command: Command): Command {
-  return command
-    .option(
-      "--accept <name>",
-      "accept the change guard's finding of this name, such as login:shop.example.com",
-      (text, previous: string[] = []) => parseAnswers("--accept", [...previous, text].join(",")),
-    )
+  return withAcceptFlag(command)
     .option(
       "--on-undo <action>",
       "what to do about findings: ask, warn or refuse (default: x-skep-on-undo, or else ask, which refuses harmful ones in a script)",
@@ -28,4 +23,12 @@ export function withDowngradeFlag(command: Command): Command {
       const { accept = [] } = command.opts<ChangeGuardFlags>();
       command.setOptionValueWithSource("accept", [...accept, "downgrade:*"], "cli");
     });
+}
+
+export function withAcceptFlag(command: Command): Command {
+  return command.option(
+    "--accept <name>",
+    "accept the change guard's finding of this name, such as login:shop.example.com",
+    (text, previous: string[] = []) => parseAnswers("--accept", [...previous, text].join(",")),
+  );
 }

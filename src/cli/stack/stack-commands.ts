@@ -1,33 +1,18 @@
 import { Command } from "commander";
-import { hiddenValue } from "../../api/syntax/diff-values.ts";
 import { maskJson } from "../../api/syntax/variables/mask.ts";
-import type { DryRunServiceJson } from "../../api/wire/dry-run.ts";
 import { failedPrecondition, invalidArgument } from "../../base/errors.ts";
 import { escapeControlInLines } from "../../client/text/escape-control.ts";
-import { buildImages } from "../../operations/deploy/build-images.ts";
-import { guardStackDeploy } from "../../operations/guard/guard-stack-deploy.ts";
-import { findingMessage } from "../../operations/guard/review-findings.ts";
-import { dryRun, tryDryRun } from "../../operations/plan/dry-run.ts";
-import { keptFileLines } from "../../operations/plan/kept-files.ts";
-import { makePlan } from "../../operations/plan/make-plan.ts";
 import { reportUncheckedImages } from "../../operations/plan/unchecked-images.ts";
 import type { UpOptions } from "../../operations/project/load-project.ts";
 import { type ComposeFiles, readModel } from "../../operations/project/read-files.ts";
+import type { ReleaseEvent } from "../../operations/releases/events.ts";
 import { defaultTimeout } from "../../operations/releases/submit.ts";
-import { listReleases, throwIfReleaseInProgress } from "../../operations/stacks/release-calls.ts";
-import { listStackServices } from "../../operations/stacks/stack-state.ts";
-import { redactStoredValues } from "../../operations/stacks/stored-values.ts";
+import { deployStack, waitTimeoutMsOf } from "../../operations/stack-deploy/deploy-stack.ts";
+import { planFiles, previewPlan } from "../../operations/stack-deploy/plan-files.ts";
 import { configOf, configText } from "../../project/export/print-config.ts";
-import { checkStackName } from "../../project/names.ts";
-import { builtImageAnswers, heldImageLines } from "../../project/plan/database-images.ts";
-import { withChangedSecrets } from "../../project/plan/file-versions.ts";
 import { changesOfPlan } from "../../project/plan/object-changes.ts";
-import { hasChanges, type StackPlan } from "../../project/plan/plan-stack.ts";
+import { hasChanges } from "../../project/plan/plan-stack.ts";
 import { diffText, placementText } from "../../project/plan/print-diff.ts";
-import { resolveChoices } from "../../project/plan/resolve-images.ts";
-import type { OnUndo } from "../../project/schema/decode-objects.ts";
-import { parseChoice, parseDuration } from "../../project/values/values.ts";
-import { checkNothingHidden } from "../../project/variables/hidden-texts.ts";
 import { showingBuilds } from "../build/build-output.ts";
 import {
   withBuildFlags,
@@ -53,9 +38,8 @@ import {
 } from "../project/open-project.ts";
 import { choosesProject } from "../project/short-names.ts";
 import { defaultStackHelp, stackAndReleases } from "../project/stack-and-services.ts";
-import { collect, type OpenSession, type Session } from "../session.ts";
+import { collect, type OpenSession, showingEvents } from "../session.ts";
 import { printMessage } from "../text/print-message.ts";
-import { deployStack } from "./deploy-stack.ts";
 import { addStackLists } from "./stack-lists.ts";
 import { addStackReleases, diffReleases } from "./stack-releases.ts";
 import { addStackRemoval } from "./stack-removal.ts";
@@ -182,7 +166,7 @@ async function runDiffCommand(
   if (firstArg === undefined) return await dryDeploy({});
   if (options.composeFile && secondArg === undefined) {
     refuseDeployFlags(command, "-c");
-    return await diff(session, await resolveStackName(firstArg, options), options);
+    return await preview(session, await resolveStackName(firstArg, options), options);
   }
   const { stack, numbers } = await stackAndReleases(session, args, options);
   const [from, to] = numbers;
@@ -236,121 +220,51 @@ function withPlanFlags(command: Command): Command {
     .option("--prune", "remove services that are no longer in the compose files");
 }
 
-async function deploy(session: Session, name: string, flags: DeployFlags): Promise<void> {
-  const waitTimeoutMs = parseDuration("--wait-timeout", flags.waitTimeout ?? defaultTimeout) / 1e6;
-  const { plan, onUndo, answers } = await buildStackPlan(session, name, flags);
-  const guardFlags = { ...flags, accept: [...(flags.accept ?? []), ...answers] };
-  if (flags.dryRun === true) {
-    await guardStackDeploy(session, { stack: name, plan }, guardFlags, onUndo);
-    await showPlan(session, plan, flags);
-    return;
-  }
-  await checkNoReleaseInProgress(session, name);
-  const guarded = await guardStackDeploy(session, { stack: name, plan }, guardFlags, onUndo);
-  session.setUnfinished?.("run the command again to deploy the rest");
-  await deployStack(session, guarded.plan, {
-    extras: guarded.extras,
-    prune: flags.prune ?? false,
-    withRegistryAuth: flags.withRegistryAuth ?? false,
-    detach: flags.detach ?? true,
-    awaitsJobs: flags.detach === undefined,
-    quiet: flags.quiet ?? false,
-    waitTimeoutMs,
-    hasOwnTimeout: flags.waitTimeout !== undefined,
-  });
-}
-
-// Throws if a release is in progress. A daemon that cannot list releases does not block the deploy.
-async function checkNoReleaseInProgress(session: Session, name: string): Promise<void> {
-  throwIfReleaseInProgress(await listReleases(session, name).catch(() => []));
-}
-
-async function diff(session: Session, name: string, options: DiffOptions): Promise<void> {
-  const prune = options.prune ?? false;
-  const { plan } = await buildStackPlan(session, name, options);
-  // Only the daemon can tell which secrets have changed. If any have, repeat the dry run with them.
-  const firstDryRun = await tryDryRun(session, withChangedSecrets(plan, []), prune);
-  const fullPlan = withChangedSecrets(
-    plan,
-    firstDryRun?.ChangedSecrets ?? [],
-    firstDryRun?.KeptFiles,
+async function deploy(session: DiffSession, name: string, flags: DeployFlags): Promise<void> {
+  waitTimeoutMsOf(flags);
+  if (flags.dryRun) return await preview(session, name, flags);
+  const planned = await planFiles(
+    showingBuilds(session),
+    name,
+    await loadComposeFiles(flags),
+    flags,
   );
-  for (const line of keptFileLines(firstDryRun?.KeptFiles, plan)) session.print(line);
-  const result =
-    firstDryRun?.ChangedSecrets.length || firstDryRun?.KeptFiles
-      ? await dryRun(session, fullPlan, prune)
-      : firstDryRun;
-  for (const finding of firstDryRun?.Findings ?? []) session.warn(findingMessage(finding));
-  printChanges(session, fullPlan, options, result?.Services);
+  session.setUnfinished?.("run the command again to deploy the rest");
+  // The lines of `stack deploy` are notices, so the events of its release add nothing.
+  await deployStack(
+    showingEvents<ReleaseEvent>(session, () => {}),
+    planned,
+    flags,
+  );
 }
 
-async function showPlan(session: Session, plan: StackPlan, options: DiffOptions): Promise<void> {
-  const { prune = false } = options;
-  const firstDryRun = await dryRun(session, withChangedSecrets(plan, []), prune);
-  const fullPlan = withChangedSecrets(plan, firstDryRun.ChangedSecrets, firstDryRun.KeptFiles);
-  for (const line of keptFileLines(firstDryRun.KeptFiles, plan)) session.print(line);
-  // Repeat the dry run, because services that use a changed secret get new tasks.
-  const result =
-    firstDryRun.ChangedSecrets.length > 0 || firstDryRun.KeptFiles
-      ? await dryRun(session, fullPlan, prune)
-      : firstDryRun;
-  printChanges(session, fullPlan, options, result.Services);
-  session.print(`\nPlacement:\n${escapeControlInLines(placementText(result))}`);
-  const refused = result.Services.filter(({ Refusal }) => Refusal !== "").map(({ Name }) => Name);
-  if (refused.length > 0) {
+/** Prints the changes and, for `--dry-run`, where the tasks would run. */
+async function preview(
+  session: DiffSession,
+  name: string,
+  flags: DiffOptions & Pick<DeployFlags, "dryRun">,
+): Promise<void> {
+  const { prune = false, dryRun } = flags;
+  const planned = await planFiles(
+    showingBuilds(session),
+    name,
+    await loadComposeFiles(flags),
+    flags,
+  );
+  const { plan, placement } = await previewPlan(session, planned, flags);
+  for (const warning of plan.warnings) session.warn(warning);
+  const shown = diffText(plan, prune, placement.Services);
+  const hasUncheckedImages = shown === "" && reportUncheckedImages(session, plan);
+  session.printJson?.(changesOfPlan(plan, prune), dryRun ? placement.Services : undefined);
+  if (!hasUncheckedImages) session.print(shown === "" ? "no changes" : redactDiff(shown, flags));
+  if (hasChanges(plan, prune)) process.exitCode = changesExitCode;
+  if (!dryRun) return;
+  session.print(`\nPlacement:\n${escapeControlInLines(placementText(placement))}`);
+  const refused = placement.Services.filter(({ Refusal }) => Refusal !== "").map(
+    ({ Name }) => Name,
+  );
+  if (refused.length > 0)
     throw failedPrecondition(
       `the cluster would refuse ${refused.join(", ")}; see the reasons above`,
     );
-  }
-}
-
-function printChanges(
-  session: DiffSession,
-  plan: StackPlan,
-  options: DiffOptions & Pick<DeployFlags, "dryRun">,
-  placement?: readonly DryRunServiceJson[],
-): void {
-  const { prune = false } = options;
-  for (const warning of plan.warnings) session.warn(warning);
-  const shown = diffText(plan, prune, placement);
-  const hasUncheckedImages = shown === "" && reportUncheckedImages(session, plan);
-  session.printJson?.(changesOfPlan(plan, prune), options.dryRun ? placement : undefined);
-  if (!hasUncheckedImages) session.print(shown === "" ? "no changes" : redactDiff(shown, options));
-  if (hasChanges(plan, prune)) process.exitCode = changesExitCode;
-}
-
-/** `onUndo` is the files' `x-skep-on-undo` setting: what to do if the deploy would undo someone else's changes. */
-async function buildStackPlan(
-  session: Session,
-  name: string,
-  options: DiffOptions & Partial<DeployFlags>,
-): Promise<{ plan: StackPlan; onUndo: OnUndo | undefined; answers: string[] }> {
-  checkStackName(name);
-  const resolveMode = parseChoice("--resolve-image", options.resolveImage, resolveChoices);
-  const files = await loadComposeFiles(options);
-  // A file copied from redacted output may still contain the redaction placeholder.
-  if (files.sources.some(({ text }) => text.includes(hiddenValue)))
-    checkNothingHidden(
-      files.sources,
-      (await listStackServices(session, name)).map(({ Spec }) => Spec),
-    );
-  const { model, warnings } = readModel(files, options.build ? "build" : "deploy");
-  for (const warning of warnings) session.warn(warning);
-  const hasStoredVariables = await redactStoredValues(session, name);
-  if (hasStoredVariables)
-    session.warn(
-      `this command does not read the stored variables of stack ${name}; \`skep deploy\` does`,
-    );
-  const { onUndo } = model;
-  if (options.build && !options.dryRun) await checkNoReleaseInProgress(session, name);
-  const built = options.build
-    ? await buildImages(showingBuilds(session), name, model, options)
-    : undefined;
-  const plan = await makePlan(session, name, built?.model ?? model, resolveMode, built?.images);
-  for (const line of heldImageLines(name, {}, plan.heldImages ?? [])) session.warn(line);
-  return {
-    plan,
-    onUndo,
-    answers: built ? builtImageAnswers(name, plan.services, built.images) : [],
-  };
 }

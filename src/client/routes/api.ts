@@ -6,7 +6,7 @@ import type { ConfigJson } from "../../api/wire/config.ts";
 import type { ContainerSummaryJson } from "../../api/wire/container.ts";
 import type { NodeDiskJson, NodePruneJson } from "../../api/wire/disks.ts";
 import type { DryRunResponseJson } from "../../api/wire/dry-run.ts";
-import type { ExpiryJson } from "../../api/wire/expiry.ts";
+import type { ExpiryJson, ObjectRemovalJson } from "../../api/wire/expiry.ts";
 import type { FileVersionJson } from "../../api/wire/file-version.ts";
 import type {
   JournalJson,
@@ -194,6 +194,7 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
   readonly stacks = {
     expiries: this.at("/expiries").get<ExpiryJson[]>,
     end: this.at("/stacks/{name}").delete<void, Flags<"volumes">>,
+    remove: this.at("/stacks/{name}/objects").delete<ObjectRemovalJson[]>,
     logs: this.at("/stacks/{name}/logs").getStream<Stream, LogQuery>,
     checkRights: this.at("/stacks/{name}/rights/dry-run").send<void, DeployIntentJson>,
     findFiles: this.at("/stacks/{name}/files/dry-run").send<FilesFoundJson, FilesQueryJson>,

@@ -4,7 +4,7 @@ import { followApi } from "./proxy.ts";
 import { releaseDiff, rollBackStack, undoRelease } from "./release-routes.ts";
 import type { JsonRoute, SocketRoute } from "./route.ts";
 import { serviceRoutes } from "./service-routes.ts";
-import { removeNamedStack } from "./stack-routes.ts";
+import { removeNamedStack } from "./stack-removal.ts";
 import { serveTerminal } from "./terminal.ts";
 import { volumeRoutes } from "./volume-routes.ts";
 

@@ -170,7 +170,7 @@ function specToUpdateTo(
   return dockerDeploy ? withHeldImage(view, service, spec, nowMs) : { spec, warnings: [] };
 }
 
-// `skep stack deploy` has reviewed the outcome, and accepts any route that is missing in between.
+// The previous release's `stack deploy` has reviewed the outcome, and accepts any route that is missing in between.
 function seriesOf(request: UpdateServiceRequest): WriteSeries | undefined {
   const isSeries = request.dockerDeploy || request.answers?.names.includes("route:*");
   return isSeries ? { isAccepted: (name) => isAccepted(request, name) } : undefined;

@@ -8,7 +8,7 @@ import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { hasComposeSemantics, mayHaveManagedVolumes, targetOf } from "../mounts/managed-paths.ts";
-import { releasesOf, stackOfSpec } from "../releases.ts";
+import { activeReleaseOf, stackOfSpec } from "../releases.ts";
 import { isGlobal } from "../service-mode.ts";
 import { namedVolumesOf } from "../volumes/task-volumes.ts";
 import type { VolumeView } from "../volumes/volume-view.ts";
@@ -89,7 +89,7 @@ export function writesCopiedVolume(view: VolumeView, service: Service, task: Tas
 }
 
 function activeReleaseSteps(view: VolumeView, spec: ServiceSpec | null): ReleaseStep[] {
-  const [release] = releasesOf(view, stackOfSpec(spec));
+  const release = activeReleaseOf(view, stackOfSpec(spec));
   if (release?.state !== "RELEASE_DEPLOYING") return [];
   return release.steps.filter(({ action }) => action !== "STEP_KEEP");
 }

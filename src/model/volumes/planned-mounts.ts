@@ -1,5 +1,5 @@
 import type { Service } from "../../gen/skep/Service.ts";
-import { isReleaseInProgress, type ReleaseView, releasesOf, stackOfSpec } from "../releases.ts";
+import { activeReleaseOf, type ReleaseView, stackOfSpec } from "../releases.ts";
 import { canExpandTo } from "./task-volumes.ts";
 
 type MountingService = Pick<Service, "id" | "spec" | "kept">;
@@ -28,7 +28,7 @@ export function willStopMounting(
 
 /** The spec that the service will have after the release (stack deploy) in progress; null if the release removes it. */
 export function plannedSpecOf(view: ReleaseView, { id, spec }: MountingService): Service["spec"] {
-  const release = releasesOf(view, stackOfSpec(spec)).find(isReleaseInProgress);
+  const release = activeReleaseOf(view, stackOfSpec(spec));
   const step = release?.steps.find(({ serviceId }) => serviceId === id);
   if (step === undefined || step.action === "STEP_KEEP") return spec;
   // Once a step has begun, its spec is the service's current one.

@@ -1,5 +1,4 @@
 import type { DryRunResponseJson } from "../../api/wire/dry-run.ts";
-import { ignoring } from "../../client/routes/api-error.ts";
 import { changesService, type StackPlan, specToSend } from "../../project/plan/plan-stack.ts";
 import type { OperationSession } from "../session.ts";
 
@@ -25,11 +24,4 @@ export async function dryRun(
       .filter(({ action }) => action === "changed")
       .map(({ request }) => request),
   });
-}
-
-/** Like `dryRun`, but resolves with undefined for dockerd, which does not have this route. */
-export async function tryDryRun(
-  ...args: Parameters<typeof dryRun>
-): Promise<DryRunResponseJson | undefined> {
-  return await dryRun(...args).catch(ignoring(404, 405));
 }

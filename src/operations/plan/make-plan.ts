@@ -18,8 +18,8 @@ import { checkDroppedEntries } from "../../project/specs/dropped-entries.ts";
 import { patchedSpecs } from "../../project/variables/recorded/patch-spec.ts";
 import type { OperationSession } from "../session.ts";
 import { readState } from "../stacks/stack-state.ts";
-import { withFailedJobs } from "../wait/jobs.ts";
 import { warnOfMissingVolumes } from "./external-volumes.ts";
+import { withFailedJobs } from "./failed-jobs.ts";
 import { resolveImages } from "./look-up-images.ts";
 import { withholdPrivileges } from "./withhold.ts";
 

@@ -8,8 +8,6 @@ import {
 } from "../../api/wire/release.ts";
 import { clientName } from "../../client/connection/client-name.ts";
 import { hasRegistryLogins } from "../../client/connection/registry-auth.ts";
-import { needsSkepd } from "../../client/connection/response-error.ts";
-import { ignoreUnknownRoute } from "../../client/routes/api-error.ts";
 import type { RequestExtras } from "../../client/routes/caller.ts";
 import { imageOf } from "../../project/plan/resolve-images.ts";
 import { withRetry } from "../retry-request.ts";
@@ -17,17 +15,8 @@ import type { OperationSession } from "../session.ts";
 import { delegateRegistryLogins, imagesOf } from "./delegate-logins.ts";
 
 /** The releases of a stack without their specs, newest first. */
-export async function listReleases(
-  session: OperationSession,
-  stack: string,
-): Promise<ReleaseJson[]> {
-  try {
-    return await session.client.releases.list(stack);
-  } catch (error) {
-    if (error instanceof Error && error.message === needsSkepd)
-      error.message += '; or deploy there with "skep stack deploy"';
-    throw error;
-  }
+export function listReleases(session: OperationSession, stack: string): Promise<ReleaseJson[]> {
+  return session.client.releases.list(stack);
 }
 
 export function getRelease(
@@ -77,11 +66,6 @@ export async function cancelRelease(
   number: number,
 ): Promise<void> {
   await session.client.releases.cancel(stack, { Client: clientName(), Release: number });
-}
-
-/** Deletes a stack's release history, which also aborts a release in progress. */
-export async function removeReleases(session: OperationSession, stack: string): Promise<void> {
-  await session.client.releases.removeAll(stack).catch(ignoreUnknownRoute);
 }
 
 /** Throws if a release of the stack is being deployed. */

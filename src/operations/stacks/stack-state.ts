@@ -25,6 +25,25 @@ export async function listStackServices(
   return services.sort((a, b) => (a.Spec.Name < b.Spec.Name ? -1 : 1));
 }
 
+/** The services, secrets, configs and networks of a stack, in the order of removal. */
+export async function listStackObjects(session: OperationSession, name: string) {
+  const filters = encodeFilters({ label: [`${stackLabel}=${name}`] });
+  const { secrets, configs, networks } = session.client;
+  const object = (noun: "service" | "secret" | "config" | "network", id: string, name: string) => ({
+    noun,
+    id,
+    name,
+  });
+  return [
+    ...(await listStackServices(session, name)).map(({ ID, Spec }) =>
+      object("service", ID, Spec.Name),
+    ),
+    ...(await secrets.list({ filters })).map(({ ID, Spec }) => object("secret", ID, Spec.Name)),
+    ...(await configs.list({ filters })).map(({ ID, Spec }) => object("config", ID, Spec.Name)),
+    ...(await networks.list({ filters })).map(({ Id, Name }) => object("network", Id, Name)),
+  ];
+}
+
 /** The services of a stack, including their status. */
 export function listServicesWithStatus(
   { client }: OperationSession,

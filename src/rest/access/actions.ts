@@ -30,7 +30,7 @@ export const actions: Readonly<Record<ActionName, Action>> = {
   "stack.deploy": ["POST", "/stacks/{name}/releases", beginRelease],
   "stack.rollback": ["POST", "/stacks/{name}/rollback", beginRelease],
   "stack.undo": ["POST", "/stacks/{name}/cancel", (c, stack) => c.cancelRelease({ stack })],
-  "stack.remove": ["DELETE", "/stacks/{name}/releases", (c, stack) => c.removeReleases({ stack })],
+  "stack.remove": ["DELETE", "/stacks/{name}/objects", (c, stack) => c.removeStack({ stack })],
   // These create an object outside of all stacks.
   "network.create": ["POST", "/networks/create", (c) => c.createNetwork({})],
   "secret.create": ["POST", "/secrets/create", (c) => c.createSecret({})],

@@ -102,7 +102,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         ...stackObjects.map((list) => `${list}/{id}`),
         "/swarm/volumes/{name}",
         "/stacks/{name}",
-        "/stacks/{name}/releases",
+        ...subpaths("/stacks/{name}", "releases objects"),
         "/routes/maintenance",
       ],
     },

@@ -1,3 +1,5 @@
+import { stackLabel } from "../../api/syntax/stack-label.ts";
+import type { ObjectRemovalJson } from "../../api/wire/expiry.ts";
 import type { ReleaseCreatedJson } from "../../api/wire/release.ts";
 import { must } from "../../base/assert.ts";
 import { isClusterError } from "../../base/errors.ts";
@@ -5,11 +7,12 @@ import { field } from "../../base/json-field.ts";
 import type { CreateReleaseRequestInput } from "../../gen/skep/CreateReleaseRequest.ts";
 import type { ReleaseStepInput } from "../../gen/skep/ReleaseStep.ts";
 import { parseRegistryAuth } from "../../model/images/registry-auth.ts";
+import { nameOf, specName } from "../../model/object-name.ts";
 import { refuseCopiedSpec } from "../access/values/placeholders.ts";
 import { readJson, readOptionalJson } from "../http/body.ts";
 import { badRequest, HttpError, localErrorToHttp } from "../http/http-error.ts";
 import { queryFlag, queryInteger } from "../http/query.ts";
-import { created, empty, ok, type Reply } from "../http/reply.ts";
+import { created, empty, ok, type Reply, withWarnings } from "../http/reply.ts";
 import {
   type Handler,
   param,
@@ -25,6 +28,7 @@ import { inputsJson, readInputs } from "../translate/cluster/inputs.ts";
 import {
   keptFilesField,
   progressJson,
+  type ReadStep,
   readReleaseOptions,
   readRollbackOptions,
   readStep,
@@ -38,6 +42,7 @@ import { addressLabelWarnings } from "../translate/services/port-addresses.ts";
 import { checkRights } from "./deploy-rights.ts";
 import { findingJson, findingWarnings, guardOf, rethrowFindings } from "./guard.ts";
 import { withKnownTraits } from "./images/spec-traits.ts";
+import { changedFields, describeManualEdit } from "./manual-edit.ts";
 import { findFiles, readFiles, storeFiles } from "./project-files.ts";
 import { readSpec } from "./services.ts";
 import { stackOf } from "./stack-name.ts";
@@ -60,6 +65,7 @@ const handlers: readonly (readonly [method: string, pattern: string, handler: Ha
   ["DELETE", "/stacks/{name}/releases", remove],
   ["GET", "/expiries", listExpiries],
   ["DELETE", "/stacks/{name}", removeStack],
+  ["DELETE", "/stacks/{name}/objects", removeObjects],
 ];
 
 /** Routes for releases, the numbered deploys and rollbacks of a stack. They are not part of Docker's API. */
@@ -96,12 +102,38 @@ async function inspect(request: RestRequest, { backend }: RestContext): Promise<
 async function deploy(request: RestRequest, context: RestContext): Promise<Reply> {
   const json = await readJson(request);
   checkReleaseClient(request.headers, json);
-  const { releaseRequest, warnings } = await readRelease(new JsonObject(json), context);
-  return await create(request, context, releaseRequest, warnings);
+  const body = new JsonObject(json);
+  const { releaseRequest, warnings } = await readRelease(body, context);
+  if (!body.flag("Transient")) return await create(request, context, releaseRequest, warnings);
+  const services = await withManualEdits(request, context, releaseRequest.services);
+  return await create(
+    request,
+    context,
+    { ...releaseRequest, services, isTransient: true },
+    warnings,
+  );
+}
+
+// What a transient release does to a service counts as a manual change.
+async function withManualEdits(
+  request: RestRequest,
+  context: RestContext,
+  steps: readonly ReadStep[],
+): Promise<ReleaseStepInput[]> {
+  const filters = { labels: [`${stackLabel}=${stackOf(request)}`] };
+  const { services } = await context.backend.cluster.listServices({ filters });
+  const edited: ReleaseStepInput[] = [];
+  for (const step of steps) {
+    const stored = services.find((service) => nameOf(service) === specName(step.spec));
+    const changes = await changedFields(context, stored?.spec ?? null, step.spec);
+    const fields = changes.map(([field]) => field);
+    edited.push({ ...step, edit: describeManualEdit(request, context, fields) });
+  }
+  return edited;
 }
 
 async function readRelease(body: JsonObject, { backend, identity }: RestContext) {
-  const services: ReleaseStepInput[] = [];
+  const services: ReadStep[] = [];
   const warnings: string[] = [];
   for (const { item, json } of body.list("Services", readItem)) {
     const ignoredFieldWarnings = admitService(json);
@@ -252,6 +284,20 @@ async function removeStack(request: RestRequest, { backend }: RestContext): Prom
     throw badRequest("this removes the stack with its volumes; confirm that with volumes=1");
   await volumeCall(backend.cluster.endStack({ stack: stackOf(request) }));
   return empty(202);
+}
+
+async function removeObjects(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const call = backend.cluster.removeStack({ stack: stackOf(request), ...guardOf(request) });
+  const response = await call.catch(rethrowFindings);
+  const json = response.objects.map(
+    ({ kind, name, error, isInUse }): ObjectRemovalJson => ({
+      Kind: kind,
+      Name: name,
+      Error: error,
+      IsInUse: isInUse,
+    }),
+  );
+  return withWarnings(ok(json), findingWarnings(response));
 }
 
 function readItem(value: unknown, path: string): { item: JsonObject; json: unknown } {

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { newId } from "../../../src/base/ids.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { exitCodeOf } from "../../../src/cli/exit-code.ts";
 import { HiddenValues } from "../../../src/cli/hidden-values.ts";
@@ -7,12 +8,17 @@ import { formatUserError, type Session } from "../../../src/cli/session.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import type { ClusterInput } from "../../../src/gen/skep/Cluster.ts";
 import { createControlApi } from "../../../src/manager/control/control-api.ts";
+import { isReleaseInProgress } from "../../../src/model/releases.ts";
+import { applyMove } from "../../../src/platform/deploys/manager/releases/apply-move.ts";
+import { nextMove } from "../../../src/platform/deploys/manager/releases/next-move.ts";
 import { TimeSeriesRecorder } from "../../../src/platform/monitoring/manager/history/time-series/time-series-recorder.ts";
 import { ClusterMetrics } from "../../../src/platform/monitoring/manager/metrics/cluster-metrics.ts";
 import { createControl } from "../../../src/platform/wiring/manager/control/all-methods.ts";
+import { releaseWrites } from "../../../src/platform/wiring/manager/control/release-writes.ts";
 import { RestApp } from "../../../src/rest/app.ts";
 import type { Backend } from "../../../src/rest/backend.ts";
 import { RestServer } from "../../../src/rest/server.ts";
+import type { Transaction } from "../../../src/store/store-view.ts";
 import { aCluster, aNode } from "../fakes/builders.ts";
 import { FakeBackend } from "../fakes/fake-backend.ts";
 import { FakeClock } from "../fakes/fake-clock.ts";
@@ -75,6 +81,19 @@ export class ControlDaemon {
       },
       clock,
       random,
+    });
+    // `stack deploy` waits until its services are written. Other releases stay as the test has left them.
+    const context = { writes: releaseWrites(), newId: () => newId(random) };
+    const advance = (tx: Transaction) => {
+      for (const release of [...tx.all("release")].filter(isReleaseInProgress)) {
+        const move = release.isTransient && nextMove(release, tx, clock.now());
+        if (move && move.kind !== "wait")
+          applyMove(tx, release, move, { ...context, nowMs: clock.now() });
+      }
+    };
+    store.subscribe(() => {
+      if ([...store.view().all("release")].some(({ isTransient }) => isTransient))
+        queueMicrotask(() => void store.update(advance));
     });
     const backend = { cluster, node: this.backend.node };
     this.served = backend;

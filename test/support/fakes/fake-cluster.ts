@@ -292,6 +292,7 @@ export class FakeCluster implements ClusterApi {
   readonly cancelRelease: ClusterApi["cancelRelease"] = noReleases;
   readonly listReleases: ClusterApi["listReleases"] = async () => ({ releases: [], progress: [] });
   readonly listExpiries: ClusterApi["listExpiries"] = async () => ({ expiries: [] });
+  readonly removeStack: ClusterApi["removeStack"] = async () => ({ objects: [] });
   readonly endStack: ClusterApi["endStack"] = async () => ({});
   readonly removeReleases: ClusterApi["removeReleases"] = async () => ({});
   readonly listBuiltImages: ClusterApi["listBuiltImages"] = async () => ({ images: [] });

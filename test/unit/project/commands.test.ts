@@ -1,18 +1,23 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { CommanderError } from "commander";
+import { silentLogger } from "../../../src/base/log.ts";
 import { exitCodeOf } from "../../../src/cli/exit-code.ts";
 import { makeProgram } from "../../../src/cli/program.ts";
 import { formatUserError } from "../../../src/cli/session.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
-import type { RestServer } from "../../../src/rest/server.ts";
-import type { FakeBackend } from "../../support/fakes/fake-backend.ts";
+import { isReleaseInProgress } from "../../../src/model/releases.ts";
+import { RestApp } from "../../../src/rest/app.ts";
+import { RestServer } from "../../../src/rest/server.ts";
+import { FakeBackend } from "../../support/fakes/fake-backend.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
 import { aSession, silence } from "../../support/fakes/session.ts";
 import { tempFolder } from "../../support/folders.ts";
 import { composeFolder } from "../../support/projects/compose-files.ts";
-import { serveFakeBackend } from "../rest/support.ts";
+import { seededRandom } from "../../support/seeded-random.ts";
+import { ReleaseCluster } from "../platform/deploys/manager/releases/release-cluster.ts";
 
 const compose = `
 services:
@@ -30,12 +35,28 @@ secrets: {key: {file: key.txt}}
 describe("the commands of skep stack", () => {
   const folder = tempFolder("stack");
   let server: RestServer;
-  let backend: FakeBackend;
+  const cluster = new ReleaseCluster();
   const exitCodeBefore = process.exitCode;
 
   before(async () => {
-    ({ server, backend } = await serveFakeBackend(join(folder, "s")));
-    backend.cluster.refusals.set("refused_db", "port 80 is taken");
+    const deps = { clock: cluster.memory.clock, random: seededRandom(1), log: silentLogger };
+    const backend = { cluster: cluster.control, node: new FakeBackend(deps).node };
+    server = new RestServer({ app: new RestApp({ backend, ...deps }), ...deps });
+    await cluster.memory.store.update((tx) => {
+      for (const node of [...tx.all("node")]) {
+        const platform = { architecture: "x86_64", os: "linux" };
+        tx.update("node", {
+          ...node,
+          description: node.description && { ...node.description, platform },
+        });
+      }
+    });
+    await server.listen({ kind: "unix", path: join(folder, "s") });
+    writeFileSync(join(folder, "ports.yml"), "services:\n  db: {image: x, ports: [80:80]}\n");
+    writeFileSync(
+      join(folder, "valid.yml"),
+      "services:\n  all: {deploy: {resources: {reservations: {memory: 4M}}}}\n",
+    );
     writeFileSync(join(folder, "key.txt"), "data");
     writeFileSync(join(folder, "a.yml"), compose);
     writeFileSync(join(folder, "b.yml"), "services:\n  web: {image: busybox, hostname: h}\n");
@@ -71,7 +92,7 @@ describe("the commands of skep stack", () => {
     silence(program);
     process.exitCode = undefined;
     try {
-      await program.parseAsync(argv, { from: "user" });
+      await whileDeploying(program.parseAsync(argv, { from: "user" }));
     } catch (error) {
       printed.push(error instanceof CommanderError ? error.message : formatUserError(error));
       // An exit code that was set before the error does not count.
@@ -80,6 +101,20 @@ describe("the commands of skep stack", () => {
     const { exitCode } = process;
     process.exitCode = exitCodeBefore;
     return { text: printed.join("\n"), exitCode };
+  }
+
+  /** The cluster's time passes only while it has a release in progress, and for a moment afterwards. */
+  async function whileDeploying(command: Promise<unknown>): Promise<void> {
+    let isRunning = true;
+    void Promise.allSettled([command]).then(() => {
+      isRunning = false;
+    });
+    while (isRunning) {
+      if ([...cluster.view.all("release")].some(isReleaseInProgress)) await cluster.run(1);
+      await setImmediate();
+    }
+    await cluster.run(2);
+    await command;
   }
 
   const lines: { line: string; want: RegExp; exitCode?: number }[] = [
@@ -117,18 +152,19 @@ describe("the commands of skep stack", () => {
     },
     {
       line: "stack deploy --dry-run -c @a.yml shop",
-      want: /Placement:\nservice shop_db\n {4}host1: 1 new task\n/,
+      want: /Placement:\nservice shop_db\n {4}\S+: 1 new task\n/,
       exitCode: 2,
     },
+    { line: "service create -d --name taken -p 80:80 busybox", want: /^\w+$/m },
     {
-      line: "stack deploy --dry-run -c @a.yml refused",
-      want: /refused_db would be refused: port 80 is taken\n(.|\n)*the cluster would refuse refused_db; see the reasons above$/,
+      line: "stack deploy --dry-run --resolve-image never -c @ports.yml refused",
+      want: /refused_db would be refused: port '80' is already in use .*\n(.|\n)*the cluster would refuse refused_db; see the reasons above$/,
       exitCode: 1,
     },
     { line: "stack ls", want: /^NAME +SERVICES$/ },
     {
       line: "stack deploy -c @a.yml shop",
-      want: /^Creating network shop_default\n.*shop_front\nCreating secret shop_key\nCreating service shop_db\nCreating service shop_web$/,
+      want: /^Creating network shop_default\n.*shop_front\nCreating secret shop_key\nCreating service shop_db\n(Waiting for service shop_db \(service_started\)\n)?Creating service shop_web$/,
     },
     { line: "stack ls", want: /shop +2$/ },
     { line: "stack ls --format {{.Name}}:{{.Orchestrator}}", want: /^shop:Swarm$/ },
@@ -173,6 +209,7 @@ describe("the commands of skep stack", () => {
       line: "stack deploy -c @b.yml --prune shop",
       want: /^Removing service shop_db\nUpdating service shop_web \(id: \w+\)$/,
     },
+    { line: "service rm taken", want: /^taken$/ },
     { line: "stack deploy -c @b.yml --wait-timeout soon shop", want: /--wait-timeout/ },
     {
       line: "stack rm shop",
@@ -196,18 +233,19 @@ describe("the commands of skep stack", () => {
       files: ["monitoring/compose.yml"],
       before: ["network create shared", "secret create grafana @key.txt"],
     },
-    { name: "short", files: ["short/compose.yml"] },
+    { name: "short", files: ["short/compose.yml", "@valid.yml"] },
     { name: "two", files: ["two/compose.yml", "two/override.yml"] },
   ];
   for (const { name, files, before = [] } of stacks) {
     it(`finds no changes in stack ${name} after deploying it`, async () => {
       for (const line of before) await run(line);
-      const flags = `--resolve-image never ${files.map((file) => `-c ${join(composeFolder, file)}`).join(" ")}`;
+      const flags = `--resolve-image never ${files.map((file) => `-c ${file.startsWith("@") ? file : join(composeFolder, file)}`).join(" ")}`;
       assert.match((await run(`stack deploy ${flags} ${name}`)).text, /Creating service/);
       const { text, exitCode } = await run(`stack diff ${flags} ${name}`);
       const said = text.split("\n").filter((line) => !line.includes(".yml:"));
       assert.deepEqual(said, ["no changes"]);
       assert.equal(exitCode, undefined);
+      await run(`stack rm ${name}`);
     });
   }
 });

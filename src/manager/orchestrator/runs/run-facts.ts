@@ -2,7 +2,7 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import { scheduleOf } from "../../../model/job-schedule.ts";
 import { specName } from "../../../model/object-name.ts";
-import { isAwaited, releasesOf, stackOfSpec } from "../../../model/releases.ts";
+import { activeReleaseOf, isAwaited, releasesOf, stackOfSpec } from "../../../model/releases.ts";
 import {
   cancellationOf,
   mayRunOnce,
@@ -104,7 +104,13 @@ export function isAwaitedInStack(
   spec: ServiceSpec | null,
 ): boolean {
   const stack = stackOfSpec(spec);
-  return stack !== "" && isAwaited(releasesOf(view, stack)[0]?.steps ?? [], specName(spec));
+  return (
+    stack !== "" &&
+    isAwaited(
+      (activeReleaseOf(view, stack) ?? releasesOf(view, stack)[0])?.steps ?? [],
+      specName(spec),
+    )
+  );
 }
 
 function changeOf(view: StoreView, service: Service, spec: ServiceSpec): SpecChange {

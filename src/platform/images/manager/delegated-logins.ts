@@ -1,7 +1,7 @@
 import type { Clock, Timer } from "../../../base/clock.ts";
 import { invalidArgument } from "../../../base/errors.ts";
 import type { ImageLogin } from "../../../gen/skep/ImageLogin.ts";
-import { isReleaseInProgress, releasesOf } from "../../../model/releases.ts";
+import { activeReleaseOf } from "../../../model/releases.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 
 /** How long a stack's logins are retained. Extended while a deploy of the stack is in progress. */
@@ -38,7 +38,7 @@ export class DelegatedLogins {
       ?.logins.filter((login) => !references.has(login.reference));
     this.forget(stack);
     const timer = this.#deps.clock.setTimer(ttlMs, () => {
-      if (releasesOf(this.#deps.store.view(), stack).some(isReleaseInProgress))
+      if (activeReleaseOf(this.#deps.store.view(), stack))
         this.delegate(stack, []); // Adds no login, but restarts the timer.
       else this.forget(stack);
     });

@@ -39,6 +39,7 @@ export function stackReleases(cluster: ClusterApi, deployer: Deployer): Partial<
     lendLogins: async (request) => cluster.lendLogins(checkStack(request)),
     cancelRelease: async (request) => cluster.cancelRelease(checkStack(request)),
     endStack: async (request) => cluster.endStack(checkStack(request)),
+    removeStack: async (request) => cluster.removeStack(checkStack(request)),
     removeReleases: async (request) => cluster.removeReleases(checkStack(request)),
     async createRelease(original) {
       const { images } = await cluster.listBuiltImages({ stack: checkStack(original).stack ?? "" });

@@ -83,6 +83,7 @@ export function releaseJson(release: Release): ReleaseJson {
     ...(changedVariables.length > 0 && { ChangedVariables: changedVariables }),
     ...(rollbackTo > 0 && { RollbackTo: rollbackTo }),
     ...(release.ignoresTraffic && { IgnoresTraffic: true }),
+    ...(release.isTransient && { Transient: true }),
     ...(release.byHand && {
       ByHand: release.byHand.changes.map(({ user, at, kind, name, fields, isCarried }) => ({
         User: user,
@@ -122,6 +123,13 @@ export function progressJson(step: StepProgress): ReleaseProgressJson {
     WantedTasks: step.wantedTasks,
     Note: step.note,
     ...blockerField(step.blocker),
+    ...(step.awaits && {
+      Awaits: {
+        Service: step.awaits.service,
+        Condition: step.awaits.condition,
+        IsTransferring: step.awaitsTransfer ?? false,
+      },
+    }),
   };
 }
 
@@ -181,12 +189,14 @@ export function readRollbackOptions(options: JsonObject): RollbackOptions {
   };
 }
 
+export type ReadStep = Omit<ReleaseStepInput, "spec"> & { readonly spec: ServiceSpec };
+
 /** Reads one item of `Services`, given its already parsed `spec`. Throws status 400. */
-export function readStep(item: JsonObject, spec: ServiceSpec): ReleaseStepInput {
+export function readStep(item: JsonObject, spec: ServiceSpec): ReadStep {
   const registryAuth = item.text("RegistryAuth");
   const container = spec.task?.container && { ...spec.task.container, registryAuth };
   return {
-    spec: { ...spec, task: { ...spec.task, container: container ?? null } },
+    spec: { ...spec, task: spec.task && { ...spec.task, container: container ?? null } },
     dependsOn: item.objects("DependsOn", (dependency) => ({
       service: dependency.text("Service"),
       condition: dependency.text("Condition"),

@@ -5,7 +5,7 @@ import type { Service } from "../../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import type { StackExpiry } from "../../../../gen/skep/StackExpiry.ts";
 import { hasBackupSchedule } from "../../../../model/backups/backup-labels.ts";
-import { isReleaseInProgress, releasesOf, stackOfSpec } from "../../../../model/releases.ts";
+import { activeReleaseOf, stackOfSpec } from "../../../../model/releases.ts";
 import { routesOf } from "../../../../model/routes/service-routes.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
@@ -57,7 +57,7 @@ export function admitExpiry(
 export function admitNewService(tx: Transaction, stack: string): void {
   checkNotEnding(tx, stack);
   if (tx.get("expiry", stack) === undefined || servicesOfStack(tx, stack).length > 0) return;
-  if (!releasesOf(tx, stack).some(isReleaseInProgress)) tx.remove("expiry", stack);
+  if (!activeReleaseOf(tx, stack)) tx.remove("expiry", stack);
 }
 
 /** Called before a service is removed. Records which volumes are external, for a later `stack rm --volumes`. */

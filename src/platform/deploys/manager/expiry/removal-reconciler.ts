@@ -2,10 +2,9 @@ import { isClusterError } from "../../../../base/errors.ts";
 import type { StackExpiry } from "../../../../gen/skep/StackExpiry.ts";
 import type { Task } from "../../../../gen/skep/Task.ts";
 import type { VolumeInfo } from "../../../../gen/skep/VolumeInfo.ts";
-import { type FileTable, fileTables } from "../../../../manager/common/file-references.ts";
 import { shouldRun } from "../../../../manager/orchestrator/task-queries.ts";
 import { mayStillRun } from "../../../../model/may-still-run.ts";
-import { releasesOf, stackOfSpec } from "../../../../model/releases.ts";
+import { storedReleasesOf } from "../../../../model/releases.ts";
 import { timestampMs } from "../../../../model/time.ts";
 import { copiesOf, isDown } from "../../../../model/volumes/copies.ts";
 import { stackOfTask } from "../../../../model/volumes/foreign-task.ts";
@@ -20,18 +19,12 @@ import { putVolume } from "../../../storage/manager/volumes/volume-reconciler.ts
 import { removeVariables } from "../../../variables/manager/stored.ts";
 import { servicesOfStack, withSpecs } from "./admit.ts";
 import { volumesOwnedByStack } from "./own-volumes.ts";
+import { type Removals, removalsOf } from "./remove-objects.ts";
 
 /** The poll interval while a stack is being removed. Polling avoids handling the frequent task events. */
 const recheckMs = 500;
 
 type Change = (tx: Transaction) => void;
-
-/** Removals equivalent to individual API requests. Each throws before writing if the object is in use. */
-export interface Removals {
-  service(tx: Transaction, id: string, nowMs: number): void;
-  network(tx: Transaction, id: string): void;
-  file(tx: Transaction, table: FileTable, id: string, nowMs: number): void;
-}
 
 /** Removes stacks that have expired or were removed with `--volumes`. Keyed by stack name. */
 export function stackRemovalReconciler(remove: Removals): Reconciler {
@@ -59,7 +52,7 @@ export function stackRemovalReconciler(remove: Removals): Reconciler {
       return {
         changes: [
           ...volumes.map(({ id }) => unlessInUse((tx) => putVolume(tx, plan(tx, id).volume))),
-          ...planObjects(view, stack, remove, nowMs),
+          ...removalsOf(view, stack, remove, nowMs).map(({ change }) => unlessInUse(change)),
           (tx) => cleanUpSites(tx, expiry),
           (tx) => removeVariables(tx, stack),
           (tx) => tx.remove("expiry", stack),
@@ -81,7 +74,7 @@ function planStops(
   const services = servicesOfStack(view, expiry.id);
   const specs = services.flatMap(({ spec }) => spec ?? []);
   if (specs.length > 0) changes.push((tx) => tx.update("expiry", withSpecs(tx, expiry, specs)));
-  for (const release of releasesOf(view, expiry.id))
+  for (const release of storedReleasesOf(view, expiry.id))
     changes.push((tx) => removeRelease(tx, release));
   for (const { id } of services) changes.push((tx) => remove.service(tx, id, nowMs));
   for (const task of tasks.filter((candidate) => candidate.spec?.oneOff && shouldRun(candidate)))
@@ -99,17 +92,6 @@ function isBusy(view: StoreView, { id, name }: VolumeInfo): boolean {
     volume.transfer !== null ||
     currentUsersOf(volume).some((name) => view.byName("service", name) === undefined)
   );
-}
-
-function planObjects(view: StoreView, stack: string, remove: Removals, nowMs: number): Change[] {
-  const idsOf = (table: FileTable | "network"): string[] =>
-    [...view.all(table)].filter(({ spec }) => stackOfSpec(spec) === stack).map(({ id }) => id);
-  return [
-    ...fileTables.flatMap((table) =>
-      idsOf(table).map((id) => unlessInUse((tx) => remove.file(tx, table, id, nowMs))),
-    ),
-    ...idsOf("network").map((id) => unlessInUse((tx) => remove.network(tx, id))),
-  ];
 }
 
 // ACME certificates are normally retained in case their route returns. For temporary stacks they would only pile up.

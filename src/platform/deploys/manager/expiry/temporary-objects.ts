@@ -8,7 +8,8 @@ import { timestampMs } from "../../../../model/time.ts";
 import type { StoreEvent } from "../../../../store/objects.ts";
 import type { Decision, Reconciler } from "../../../../store/reconcile-loop.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { type Removals, unlessInUse } from "./removal-reconciler.ts";
+import { unlessInUse } from "./removal-reconciler.ts";
+import type { Removals } from "./remove-objects.ts";
 
 /** How long a client may take from creating its last object to starting the command. */
 export const startTimeoutMs = 10 * 60_000;

@@ -16,6 +16,7 @@ import {
   isReleaseInProgress,
   releaseId,
   releasesOf,
+  storedReleasesOf,
 } from "../../../../model/releases.ts";
 import { isRouted } from "../../../../model/routes/service-routes.ts";
 import { objectCodecs } from "../../../../store/object-codecs.ts";
@@ -52,6 +53,7 @@ import { encryptionWarnings, putObjects } from "./put-objects.ts";
 import { pruneReleases } from "./retention.ts";
 import { rollbackContentOf } from "./rollback-values.ts";
 import { leavesStackAlone, withSiteProtections } from "./site-protections.ts";
+import { recordChangedFiles, supersedeTransient } from "./transient.ts";
 import { withDeferredUpgrades } from "./undone-images.ts";
 import { withCurrentBuildKeys, withUntouched } from "./untouched.ts";
 
@@ -73,13 +75,14 @@ export function acceptRelease(
   rawRequest: CreateReleaseRequest,
   context: AcceptContext,
 ): CreateReleaseResponse & { readonly duplicateVolumes?: readonly DuplicateVolume[] } {
-  const { stack } = rawRequest;
+  const { stack, isTransient = false } = rawRequest;
   const releases = releasesOf(tx, stack);
   const serving = releases.find(hasSucceeded);
   const request = completeRequest(tx, rawRequest, serving, context);
   // A retried request returns the release that it has already created.
   const requestId = request.origin?.requestId;
-  const repeated = releases.find(({ origin }) => requestId && origin?.requestId === requestId);
+  const stored = storedReleasesOf(tx, stack);
+  const repeated = stored.find(({ origin }) => requestId && origin?.requestId === requestId);
   if (repeated)
     return {
       release: repeated,
@@ -120,14 +123,17 @@ export function acceptRelease(
     ids.set(key, id);
     return id;
   };
-  const putObjectsInto = (into: Transaction) =>
-    putObjects(into, content, { ...context, stack, idOf });
+  const adoptsFiles = isTransient && !request.isLimited;
+  const putObjectsInto = (into: Transaction) => {
+    supersedeTransient(into, request, context);
+    return putObjects(into, content, { ...context, stack, idOf, adoptsFiles });
+  };
   const objects = putObjectsInto(tx);
   const { removals, strays: unprunedServices } = otherServices(tx, request, content, releases);
-  const number = (newest?.number ?? 0) + 1;
+  const number = ((isTransient ? stored[0] : newest)?.number ?? 0) + 1;
   const draft: Release = {
     ...objects,
-    id: releaseId(stack, number),
+    id: `${releaseId(stack, number)}${isTransient ? "/transient" : ""}`,
     meta: null,
     stack,
     number,
@@ -137,17 +143,18 @@ export function acceptRelease(
     timeoutMs: request.timeoutMs || defaultTimeoutMs,
     isLimited: request.isLimited,
     ...(request.ignoresTraffic && { ignoresTraffic: true }),
-    ...carriedChanges(releases, request, content),
+    ...(isTransient ? { isTransient } : carriedChanges(releases, request, content)),
     state: "RELEASE_DEPLOYING",
     failure: null,
     endedAt: null,
   };
   const planned = withJoinedFiles(tx, request, serviceSteps(tx, request, content, objects));
   const { steps, warnings, duplicateVolumes } = orderSteps(
-    request.isRollback
-      ? planned
+    request.isRollback || isTransient
+      ? [...(isTransient ? removals : []), ...planned]
       : withDeferredUpgrades(tx, planned, request.neededServices, context.nowMs),
-    removals,
+    // As with Docker, `stack deploy` prunes first.
+    isTransient ? [] : removals,
     (orderedSteps) => {
       const scratch = context.begin();
       putObjectsInto(scratch);
@@ -157,7 +164,7 @@ export function acceptRelease(
     },
   );
   // Record which services are broken already, so that they do not fail the release.
-  const release = { ...draft, steps: withDamage(tx, steps, context.nowMs) };
+  const release = { ...draft, steps: isTransient ? steps : withDamage(tx, steps, context.nowMs) };
   // If only the protections differ, their loss is what the rollback asks for. So it is planned, and the guard asks.
   if (siteWarnings.length > 0 && request.guard !== "GUARD_SKIP" && leavesStackAlone(release))
     return acceptRelease(tx, { ...rawRequest, guard: "GUARD_SKIP" }, context);
@@ -189,7 +196,7 @@ export function acceptRelease(
     ),
     ...stoppedServiceWarnings(stack, steps),
     ...(request.isRollback ? encryptionWarnings(tx, content) : []),
-    ...admitInputs(tx, request, release, serving),
+    ...(isTransient ? [] : admitInputs(tx, request, release, serving)),
     ...damageWarnings(release.steps),
     ...sharedFileWarnings(tx, release, context),
   );
@@ -204,9 +211,10 @@ export function acceptRelease(
   // A request that changes nothing creates no release. It only refreshes the records of the existing one.
   const changesOnlyVariables = Boolean(request.origin?.inputs?.basedOn);
   const existing = changesOnlyVariables ? serving : newest;
-  const recorded = existing && withComposePathsOf(withInputsOf(existing, request), rawRequest);
+  const recorded =
+    !isTransient && existing && withComposePathsOf(withInputsOf(existing, request), rawRequest);
   const refreshed = recorded && withRenewedKeys(recorded, release);
-  if (refreshed !== undefined && changesNothing(release, refreshed)) {
+  if (refreshed && changesNothing(release, refreshed)) {
     if (refreshed !== existing) {
       checkSize(refreshed);
       tx.update("release", refreshed);
@@ -217,11 +225,12 @@ export function acceptRelease(
     return { ...response, release: refreshed, isUnchanged: true };
   }
   // The warnings are stored for a client that retries its request.
-  const stored =
+  const accepted =
     requestId && warnings.length > 0 ? { ...release, warnings: { texts: [...warnings] } } : release;
-  checkSize(stored);
-  assertRelease(tx, stored);
-  tx.create("release", stored);
+  checkSize(accepted);
+  assertRelease(tx, accepted);
+  tx.create("release", accepted);
+  if (isTransient) recordChangedFiles(tx, release, context.nowMs);
   pruneReleases(tx, stack);
   return {
     ...response,
@@ -325,7 +334,7 @@ function sharedFileWarnings(
   const releaseServiceIds = new Set(release.steps.map(({ serviceId }) => serviceId));
   const consequence = release.isLimited
     ? "keeps the former content"
-    : "is updated when the release has succeeded";
+    : `is updated ${release.isTransient ? "too" : "when the release has succeeded"}`;
   return release.files.flatMap(({ table, name, id, outcome }) => {
     if (outcome !== "changed") return [];
     // With no service selected, this writes nothing and only lists the services that use the file.
@@ -365,6 +374,6 @@ function changesNothing(release: Release, existing: Release): boolean {
 
 function checkSize(release: Release): void {
   if (objectCodecs.release.encode(release).length <= releaseBytesMax) return;
-  const message = `the specs and files of stack ${release.stack} are larger than 4 MiB; split it, or use \`skep stack deploy\``;
+  const message = `the specs and files of stack ${release.stack} are larger than 4 MiB; split it`;
   throw invalidArgument(message);
 }

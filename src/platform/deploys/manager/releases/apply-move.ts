@@ -39,6 +39,7 @@ import { type Failure, hasSpec, runsOnce, serviceOfStep } from "./evaluate-step.
 import { staysForSetup } from "./first-start.ts";
 import { handOverTo } from "./handovers.ts";
 import { assertProgress, assertRelease } from "./invariants.ts";
+import { recordManualChange } from "./manual-changes.ts";
 import type { Move } from "./next-move.ts";
 import { hasBegunRun, replacedScript, unstoppedTasksOf } from "./step-runs.ts";
 import { undoTargetOf } from "./undone-images.ts";
@@ -154,6 +155,7 @@ function beginStep(
   const before = specToUndoTo(tx, step, context.nowMs);
   try {
     const { serviceId } = writeStep(tx, release.steps, step, release.rollbackTo > 0, context);
+    recordManualChange(tx, "service", step.spec ?? step.before, step.edit, context.nowMs);
     // Read the spec back, because the write may have added to it, for example stored credentials.
     const spec = step.spec && must(tx.get("service", serviceId), "the service").spec;
     return withStep(release, step, {
@@ -320,7 +322,7 @@ function endRelease(tx: Transaction, release: Release, { writes, nowMs }: MoveCo
     const isStillCurrent = tx.byName(table, file.name)?.id === file.id;
     if (!isStillCurrent) continue;
     try {
-      if (hasFailed) makeCurrent(tx, table, file.beforeId, nowMs);
+      if (hasFailed && !release.isTransient) makeCurrent(tx, table, file.beforeId, nowMs);
       else rollOutToOthers(tx, release, file, { writes, nowMs });
     } catch (error) {
       // Since the release was accepted, the version was removed, or a service started using the name in an incompatible
@@ -337,8 +339,10 @@ function endRelease(tx: Transaction, release: Release, { writes, nowMs }: MoveCo
       // record for the services that have recovered.
       ...(hasFailed ? step : withDamageLeft(tx, step, nowMs)),
       before: null,
+      // Nothing returns to a transient release, so it must not keep images or versions of files in use.
+      ...(release.isTransient && { spec: null, image: "" }),
     })),
-    files: release.files.map((file) => ({ ...file, beforeId: "" })),
+    files: release.isTransient ? [] : release.files.map((file) => ({ ...file, beforeId: "" })),
   };
 }
 

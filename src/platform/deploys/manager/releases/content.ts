@@ -49,7 +49,9 @@ export interface Content {
 export function contentOf(request: CreateReleaseRequest, releases: readonly Release[]): Content {
   if (request.isRollback) return rollbackContent(request, releases);
   const { networks, secrets, configs } = request;
-  const origin = withPreviousInputs(request.origin, releases.find(hasSucceeded));
+  const origin = request.isTransient
+    ? request.origin
+    : withPreviousInputs(request.origin, releases.find(hasSucceeded));
   const services = request.services.map((step) => ({ ...step, name: specName(step.spec) }));
   checkObjects(
     request.stack,
@@ -59,6 +61,8 @@ export function contentOf(request: CreateReleaseRequest, releases: readonly Rele
   checkObjects(request.stack, "network", networks);
   checkObjects(request.stack, "secret", secrets);
   checkObjects(request.stack, "config", configs);
+  if (services.length === 0 && !request.isTransient)
+    throw invalidArgument("a release needs a service");
   checkOrder(services);
   const filesOf = (table: FileTable, specs: readonly FileSpec[]) =>
     specs.map((spec) => ({ table, name: specName(spec), spec }));
@@ -177,7 +181,6 @@ function checkObjects(stack: string, noun: string, specs: readonly Named[]): voi
 }
 
 function checkOrder(services: readonly ReleaseStep[]): void {
-  if (services.length === 0) throw invalidArgument("a release needs a service");
   const earlier = new Set<string>();
   for (const { name, dependsOn } of services) {
     for (const { service, condition } of dependsOn) {

@@ -84,6 +84,11 @@ export function serviceOfStep(view: StoreView, { serviceId }: ReleaseStep): Serv
   return service?.pendingDelete ? undefined : service;
 }
 
+/** Whether the step has yet to write its service. */
+export function isPending({ action, begunAt }: ReleaseStep): boolean {
+  return action !== "STEP_KEEP" && !begunAt;
+}
+
 /** Whether the service runs once per deploy: an unscheduled job, or a service whose completion others depend on. */
 export function runsOnce(steps: readonly ReleaseStep[], step: ReleaseStep): boolean {
   if (isJob(step)) return scheduleOf(step) === undefined;
@@ -171,6 +176,27 @@ export function evaluateGoal(view: StoreView, service: Service, goal: string, wa
   const verdict = evaluateSlots(view, service, goal, wait, requiredSlots);
   // A service that had no working slot before the release cannot fail the release.
   return verdict.kind === "failed" && wait.damage.working === 0 ? { kind: "done" } : verdict;
+}
+
+/**
+ * Evaluates a dependency of a transient release. Nothing will be undone, so this fails only for what is permanent, and
+ * "healthy" includes the end of the update. `wait.sinceMs` is when the dependency was written, if `wasWritten`.
+ */
+export function evaluateDependency(
+  view: StoreView,
+  service: Service,
+  condition: string,
+  { wasWritten, ...wait }: Wait & { readonly wasWritten: boolean },
+): Verdict {
+  if (scheduleOf(service) !== undefined) return { kind: "done" };
+  const health = evaluateService(view, service, wait.nowMs);
+  const isRolledBack = wasWritten && service.updateStatus?.state.startsWith("ROLLBACK");
+  if (isRolledBack || health.updateFault?.kind === "paused")
+    return updateFailure(view, service, wait);
+  const goal = condition === "service_healthy" ? "updated" : condition;
+  if (isReached(service, health, goal)) return { kind: "done" };
+  if (health.givenUp && !isUpdating(service)) return taskFailure(service, health.givenUp);
+  return evaluateProgress(view, service, health, goal, wait);
 }
 
 function evaluateSlots(

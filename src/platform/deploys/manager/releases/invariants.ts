@@ -35,7 +35,9 @@ export function assertRelease(view: StoreView, release: Release): void {
   check(firstPending < 0 || !begun.includes(true, firstPending), "steps begin in their order");
   check(!hasSucceeded(release) || firstPending < 0, "it succeeds only after all steps");
   check(
-    state !== "RELEASE_FAILED" || steps.every(({ begunAt, undoneAt }) => !begunAt || undoneAt),
+    state !== "RELEASE_FAILED" ||
+      release.isTransient ||
+      steps.every(({ begunAt, undoneAt }) => !begunAt || undoneAt),
     "after a failure, each step that has begun is undone",
   );
 }

@@ -7,6 +7,7 @@ import {
   evaluateGoal,
   evaluateStep,
   type Failure,
+  isPending,
   runsOnce,
   serviceOfStep,
   type Verdict,
@@ -14,6 +15,7 @@ import {
 } from "./evaluate-step.ts";
 import { stoppedEarly } from "./handovers.ts";
 import { heldUntilMs } from "./step-runs.ts";
+import { closedGateOf } from "./transient-gates.ts";
 import { upgradeDecidedAtMs } from "./undone-images.ts";
 
 /** How long an undo waits for the failed task's log to be read, in case its node does not respond. */
@@ -30,11 +32,12 @@ export type Move =
 
 /** Decides the next state transition of a running release (a deploy or rollback with one step per service). */
 export function nextMove(release: Release, view: StoreView, nowMs: number): Move {
+  if (release.isTransient) return nextTransientMove(release, view, nowMs);
   if (release.state === "RELEASE_UNDOING") return nextUndo(release, view, nowMs);
   const startedStepVerdicts = release.steps.flatMap(
     (step) => evaluateStepIfStarted(release, step, view, nowMs) ?? [],
   );
-  const pending = release.steps.filter(({ action, begunAt }) => action !== "STEP_KEEP" && !begunAt);
+  const pending = release.steps.filter(isPending);
   const [step] = pending;
   const nextNonRemoval = pending.find(({ action }) => action !== "STEP_REMOVE");
   const dependencyVerdicts =
@@ -114,6 +117,16 @@ export function gatesOf(
     const wait = { ...waitOfStep(view, release, dependency, nowMs), sinceMs };
     return { service: name, verdict: evaluateGoal(view, service, condition, wait) };
   });
+}
+
+// A transient release waits only for dependencies, and undoes nothing.
+function nextTransientMove(release: Release, view: StoreView, nowMs: number): Move {
+  if (release.failure !== null) return { kind: "end" };
+  const verdict = closedGateOf(release, view, nowMs)?.verdict;
+  if (verdict?.kind === "failed") return { ...verdict, kind: "fail" };
+  if (verdict?.kind === "working") return { kind: "wait", untilMs: verdict.untilMs };
+  const step = release.steps.find(isPending);
+  return step ? { kind: "begin", steps: batchStartingAt(release, step) } : { kind: "end" };
 }
 
 // Batches consecutive steps with the same action and dependencies, because every move re-evaluates all started steps.

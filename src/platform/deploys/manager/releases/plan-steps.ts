@@ -21,8 +21,9 @@ import { stayingTasks } from "../../../../manager/orchestrator/updates/staying-t
 import { withAutoscaledReplicas } from "../../../../model/autoscale.ts";
 import { withFollowedTag } from "../../../../model/images/followed-tag.ts";
 import { scheduleOf } from "../../../../model/job-schedule.ts";
+import { updateReasonOf } from "../../../../model/reasons.ts";
 import { hasSucceeded, stackOfSpec } from "../../../../model/releases.ts";
-import { desiredReplicas, serviceModeOf } from "../../../../model/service-mode.ts";
+import { desiredReplicas, isJob, serviceModeOf } from "../../../../model/service-mode.ts";
 import { withPreviewedSpec } from "../../../../model/specs/revisions.ts";
 import { sameServiceSpec } from "../../../../model/specs/same-specs.ts";
 import { messageCodec } from "../../../../rpc/load-proto.ts";
@@ -75,13 +76,15 @@ export function serviceSteps(
     const isLeftAlone = isSkipped || (staysStopped && sameServiceSpec(spec, service.spec));
     const action = isLeftAlone
       ? "STEP_KEEP"
-      : actionFor(view, service, spec, { cause, endsByItself });
+      : (request.isTransient && service && transientAction(service, spec)) ||
+        actionFor(view, service, spec, { cause, endsByItself });
     const image = spec.task?.container?.image ?? "";
     const before = action === "STEP_KEEP" ? null : (service?.spec ?? null);
     return {
       name: desired.name,
       dependsOn: desired.dependsOn,
       buildKey: desired.buildKey,
+      ...(desired.edit && { edit: desired.edit }),
       ...initialStepState(view, service),
       ...(staysStopped && { staysStopped }),
       spec,
@@ -100,7 +103,7 @@ export function serviceSteps(
  */
 export function otherServices(
   view: StoreView,
-  { stack, prune, untouchedServices }: CreateReleaseRequest,
+  { stack, prune, untouchedServices, isTransient, origin }: CreateReleaseRequest,
   content: Content,
   releases: readonly Release[],
 ): { readonly removals: ReleaseStep[]; readonly strays: string[] } {
@@ -125,8 +128,9 @@ export function otherServices(
         action: "STEP_REMOVE",
         serviceId,
         before,
+        ...(isTransient && { edit: { user: origin?.user ?? "", fields: ["removed"] } }),
       });
-    } else strays.push(name);
+    } else if (!isTransient) strays.push(name);
   }
   return { removals, strays: strays.sort((a, b) => a.localeCompare(b)) };
 }
@@ -247,6 +251,14 @@ function actionFor(
   if (isStuck || mustGetDataBack) return "STEP_RETRY";
   if (!service.stopped) return "STEP_KEEP";
   return completed >= wanted ? "STEP_RECORD" : "STEP_RETRY";
+}
+
+// Where `stack deploy` differs: as in Swarm, any change runs a job. And a write clears the status of an abandoned
+// rollback, which a client would take for the outcome of this deploy.
+function transientAction(service: Service, spec: ServiceSpec): StepAction | undefined {
+  if (!sameServiceSpec(spec, service.spec))
+    return isJob(service) && isJob({ spec }) ? "STEP_UPDATE" : undefined;
+  return updateReasonOf(service)?.kind === "rollback-failed" ? "STEP_RETRY" : undefined;
 }
 
 function keepsTasks(view: StoreView, service: Service, spec: ServiceSpec): boolean {

@@ -4,18 +4,22 @@ import type { Service } from "../../../../gen/skep/Service.ts";
 import type { StepProgress } from "../../../../gen/skep/StepProgress.ts";
 import { returnsAsWorker } from "../../../../manager/orchestrator/runs/workers.ts";
 import { shouldRun } from "../../../../manager/orchestrator/task-queries.ts";
-import { updateReasonOf } from "../../../../model/reasons.ts";
+import { updateReasonOf, waitReasonOf } from "../../../../model/reasons.ts";
+import { hasSucceeded } from "../../../../model/releases.ts";
 import { awaitsFallback } from "../../../../model/specs/spec-history.ts";
 import { timestampMs } from "../../../../model/time.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { withVolumeNote } from "../../../monitoring/manager/service-status/volume-notes.ts";
 import { evaluateGoal, runsOnce, serviceOfStep, type Verdict } from "./evaluate-step.ts";
 import { retainedImageText } from "./kept-images.ts";
 import { lastRunOf } from "./last-run.ts";
 import { evaluateStepIfStarted, gatesOf } from "./next-move.ts";
 import { mayFinishUntilMs, stopsUntilMs, unstoppedTasksOf } from "./step-runs.ts";
+import { closedGateOf, nextStepIndex } from "./transient-gates.ts";
 
 /** The progress of each service that a release changes. After a failure, the progress of undoing those changes. */
 export function progressOf(release: Release, view: StoreView, nowMs: number): StepProgress[] {
+  if (release.isTransient) return transientProgress(release, view, nowMs);
   const steps = release.steps.filter(
     ({ action, staysStopped }) =>
       action !== "STEP_KEEP" && action !== "STEP_RECORD" && !staysStopped,
@@ -30,6 +34,34 @@ export function progressOf(release: Release, view: StoreView, nowMs: number): St
     if (verdict !== undefined) return toProgress(step, view, verdict);
     const wait = step === next ? dependencyWait(release, step, view, nowMs) : { note: "" };
     return { name: step.name, state: "waiting", readyTasks: 0, wantedTasks: 0, ...wait };
+  });
+}
+
+// Lists every step. One is done once the release has passed it.
+function transientProgress(release: Release, view: StoreView, nowMs: number): StepProgress[] {
+  const { state, steps } = release;
+  const gate = state === "RELEASE_DEPLOYING" ? closedGateOf(release, view, nowMs) : undefined;
+  const reached = gate ? steps.indexOf(gate.step) : nextStepIndex(release);
+  return steps.map((step, index) => {
+    const isDone = index < reached || hasSucceeded(release);
+    const progress = {
+      name: step.name,
+      state: isDone ? "done" : "waiting",
+      readyTasks: 0,
+      wantedTasks: 0,
+      note: "",
+    };
+    if (step !== gate?.step || gate.verdict.kind !== "working") return progress;
+    const tasks = view.tasksOfService(view.byName("service", gate.dependency.service)?.id ?? "");
+    return {
+      ...progress,
+      note: gate.verdict.note,
+      awaits: gate.dependency,
+      awaitsTransfer: tasks.some(
+        (task) => shouldRun(task) && waitReasonOf(withVolumeNote(view, task)) === "volume-transfer",
+      ),
+      ...blockerOf(gate.verdict),
+    };
   });
 }
 

@@ -25,6 +25,8 @@ import type { Writes } from "./writes.ts";
 
 export interface PutContext {
   readonly stack: string;
+  /** As with Docker, a secret or config of the same name is taken over from its owner. */
+  readonly adoptsFiles?: boolean;
   readonly writes: Writes;
   readonly nowMs: number;
   /** Returns a stable id per key, so that a dry run uses the same ids as the real write. */
@@ -163,7 +165,7 @@ function putFile(tx: Transaction, file: FileContent, context: PutContext): Relea
   const { table, name } = file;
   const { stack, nowMs, idOf } = context;
   const current = tx.byName(table, name);
-  checkOwner(stack, table, current?.spec);
+  if (!context.adoptsFiles) checkOwner(stack, table, current?.spec);
   const result = (id: string, outcome: string): ReleaseFile => {
     const beforeId = outcome === "changed" ? (current?.id ?? "") : "";
     return { table, name, id, outcome, beforeId };

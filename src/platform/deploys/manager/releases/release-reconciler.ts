@@ -1,4 +1,4 @@
-import { isReleaseInProgress, releasesOf, stackOfSpec } from "../../../../model/releases.ts";
+import { activeReleaseOf, stackOfSpec, storedReleasesOf } from "../../../../model/releases.ts";
 import { timestampMs } from "../../../../model/time.ts";
 import { stackOfTask } from "../../../../model/volumes/foreign-task.ts";
 import type { StoreEvent } from "../../../../store/objects.ts";
@@ -13,12 +13,12 @@ import { checkRoutes, nextRoutePollMs, probeOnly } from "./route-checks.ts";
 import type { Writes } from "./writes.ts";
 
 /**
- * How long releases outlive their stack. A failed first deploy may leave no objects, but its client must still find the
- * release.
+ * How long releases outlive their stack, and transient ones their end. Their clients must still find them, although a
+ * failed first deploy may leave no objects.
  */
 const orphanRetentionMs = 60_000;
 
-/** Drives running releases (deploys and rollbacks), and deletes the releases of removed stacks. Keyed by stack name. */
+/** Drives running releases (deploys and rollbacks), and deletes leftover ones. Keyed by stack name. */
 export function releaseReconciler(writes: Writes, routeResponses?: RouteResponses): Reconciler {
   // The stacks with a running release. The frequent task events are ignored for all others.
   const busy = new Set<string>();
@@ -33,15 +33,16 @@ export function releaseReconciler(writes: Writes, routeResponses?: RouteResponse
     },
     allKeys: (view) => new Set([...view.all("release")].map(({ stack }) => stack)),
     reconcile(view, stack, context) {
-      const [release] = releasesOf(view, stack);
-      if (release === undefined || !isReleaseInProgress(release)) {
+      const release = activeReleaseOf(view, stack);
+      if (release === undefined) {
         busy.delete(stack);
-        return deleteIfStackGone(view, stack, context.nowMs);
+        return deleteLeftovers(view, stack, context.nowMs);
       }
       busy.add(stack);
       const routeCheckDecision =
-        routeResponses &&
-        checkRoutes({ view, release, answers: routeResponses, nowMs: context.nowMs });
+        routeResponses && !release.isTransient
+          ? checkRoutes({ view, release, answers: routeResponses, nowMs: context.nowMs })
+          : undefined;
       if (routeCheckDecision !== undefined) return routeCheckDecision;
       const move = nextMove(release, view, context.nowMs);
       if (move.kind === "wait") {
@@ -50,7 +51,7 @@ export function releaseReconciler(writes: Writes, routeResponses?: RouteResponse
       }
       const change = (tx: Transaction) => {
         applyMove(tx, release, move, { ...context, writes });
-        if (move.kind !== "end") return;
+        if (move.kind !== "end" || release.isTransient) return;
         // Turn off the route probes of all of the release's services.
         for (const stopProbing of probeOnly(tx, release, [])) stopProbing(tx);
       };
@@ -60,9 +61,12 @@ export function releaseReconciler(writes: Writes, routeResponses?: RouteResponse
   };
 }
 
-function deleteIfStackGone(view: StoreView, stack: string, nowMs: number): Decision {
-  const releases = releasesOf(view, stack);
-  if (releases[0] === undefined || !isStackGone(view, stack)) return { changes: [] };
+function deleteLeftovers(view: StoreView, stack: string, nowMs: number): Decision {
+  const stored = storedReleasesOf(view, stack);
+  const releases = isStackGone(view, stack)
+    ? stored
+    : stored.filter(({ isTransient }) => isTransient);
+  if (releases[0] === undefined) return { changes: [] };
   const wakeAtMs = timestampMs(releases[0].endedAt) + orphanRetentionMs;
   if (nowMs < wakeAtMs) return { changes: [], wakeAtMs };
   return { changes: releases.map((release) => (tx) => removeRelease(tx, release)) };

@@ -3,11 +3,18 @@ import type { Release } from "../../../../gen/skep/Release.ts";
 import { type FileTable, usesFile } from "../../../../manager/common/file-references.ts";
 import { servicesThatNeed } from "../../../../manager/orchestrator/needed-objects.ts";
 import { nameOf } from "../../../../model/object-name.ts";
-import { hasSucceeded, releasesOf, stackOfSpec } from "../../../../model/releases.ts";
+import {
+  hasSucceeded,
+  releasesOf,
+  stackOfSpec,
+  storedReleasesOf,
+} from "../../../../model/releases.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { checkNotForRepository } from "../../../backups/manager/repository/spec.ts";
+import { removeRelease } from "../../../images/manager/removed-builds.ts";
 import { isHeld } from "../../../secrets/manager/holders.ts";
 import { servicesRouting } from "../../../sites/manager/routes/used-files.ts";
+import { removeUnusedSources } from "../../../variables/manager/stored.ts";
 
 /**
  * How many releases are retained per stack. The oldest are dropped, but failed deploys never evict the last good ones.
@@ -29,6 +36,12 @@ export function pruneReleases(tx: Transaction, stack: string): void {
     const table = file.table as FileTable;
     if (isLeftOver(tx, stack, table, id)) tx.remove(table, id);
   }
+}
+
+/** Removes all releases of a stack, which also aborts one in progress. */
+export function removeHistory(tx: Transaction, stack: string): void {
+  for (const release of storedReleasesOf(tx, stack)) removeRelease(tx, release);
+  removeUnusedSources(tx, stack);
 }
 
 /** Throws NOT_FOUND, listing the available release numbers. */

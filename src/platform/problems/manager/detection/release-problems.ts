@@ -9,6 +9,7 @@ import { problemOf, rollbackProblemTtlMs } from "./problem.ts";
 export function releaseProblems(view: StoreView, nowMs: number): Problem[] {
   const latest = new Map<string, Release>();
   for (const release of view.all("release")) {
+    if (release.isTransient) continue;
     const isNewer = release.number > (latest.get(release.stack)?.number ?? 0);
     if (isNewer && release.state !== "RELEASE_DEPLOYING") latest.set(release.stack, release);
   }

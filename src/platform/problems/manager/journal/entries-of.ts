@@ -36,7 +36,7 @@ export function* journalEntriesOf(
         isRemoved ? removalId(event.object.id) : `${stamp.id}/${index}`;
       yield* changes.map((fact, index) => ({ id: idOf(index), atMs, node, fact }));
     } else if (event.table === "release") {
-      yield* releaseEntries(event.object, event.previous);
+      if (!event.object.isTransient) yield* releaseEntries(event.object, event.previous);
     } else if (event.table === "volume") {
       if (event.previous) yield* transferEntries(view, event.object, event.previous, stamp);
     } else if (event.table === "cluster" && event.previous) {
@@ -55,7 +55,8 @@ export function* journalEntriesOf(
 
 /** Derives entries from the releases and failures in the store, which may predate the journal. */
 export function* entriesFromState(view: StoreView): Generator<Entry> {
-  for (const release of [...view.all("release")]) yield* releaseEntries(release);
+  for (const release of [...view.all("release")])
+    if (!release.isTransient) yield* releaseEntries(release);
   for (const service of [...view.all("service")]) yield* failureEntries(service);
 }
 
@@ -63,7 +64,8 @@ export function* entriesFromState(view: StoreView): Generator<Entry> {
 // service, and a manual change does not.
 function isReleasing(events: readonly StoreEvent[], stack: string): boolean {
   return events.some((event) => {
-    if (event.table !== "release" || event.object.stack !== stack) return false;
+    if (event.table !== "release" || event.object.stack !== stack || event.object.isTransient)
+      return false;
     const before = event.previous?.steps;
     return event.object.steps.some(({ begunAt, undoneAt }, index) => {
       const previous = before?.[index];

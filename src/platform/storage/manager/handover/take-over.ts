@@ -12,7 +12,7 @@ import {
 import { overlapsOnNodes } from "../../../../model/host-paths/locations.ts";
 import { destinationsInUse } from "../../../../model/managed/records.ts";
 import { mayStillRun } from "../../../../model/may-still-run.ts";
-import { releasesOf, stackOfSpec } from "../../../../model/releases.ts";
+import { stackOfSpec, storedReleasesOf } from "../../../../model/releases.ts";
 import { isForeignUserOf } from "../../../../model/volumes/foreign-task.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { type TargetSpecs, targetSpecsOf } from "./target-specs.ts";
@@ -144,7 +144,8 @@ export function pathsToKeep(view: StoreView, service: Service, targets: TargetSp
   const destinations = service.kept
     ? destinationsInUse(view, { ...service, spec: targetSpec ?? null }).map(({ name }) => name)
     : [];
-  const [release] = destinations.length > 0 ? releasesOf(view, stackOfSpec(service.spec)) : [];
+  const [release] =
+    destinations.length > 0 ? storedReleasesOf(view, stackOfSpec(service.spec)) : [];
   const before = release?.steps.find(({ serviceId }) => serviceId === service.id)?.before;
   return [
     ...requestedPathsOf(targetSpec),

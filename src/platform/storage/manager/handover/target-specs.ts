@@ -1,6 +1,6 @@
 import type { ReleaseStep } from "../../../../gen/skep/ReleaseStep.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
-import { releasesOf } from "../../../../model/releases.ts";
+import { activeReleaseOf } from "../../../../model/releases.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 
 /** Maps a service id to the spec that it will have once a release finishes, or to null if it will be removed. */
@@ -20,7 +20,7 @@ export function undoTargetSpecs(steps: readonly ReleaseStep[]): TargetSpecs {
 
 /** The target specs of the stack's release in progress; empty if there is none. */
 export function targetSpecsOf(view: StoreView, stack: string): TargetSpecs {
-  const [release] = releasesOf(view, stack);
+  const release = activeReleaseOf(view, stack);
   if (release?.state === "RELEASE_DEPLOYING") return deployTargetSpecs(release.steps);
   return undoTargetSpecs(release?.state === "RELEASE_UNDOING" ? release.steps : []);
 }

@@ -7,6 +7,7 @@ import {
   writeRollback,
   writeUpdate,
 } from "../../../../manager/control/write-service.ts";
+import { activeReleaseOf, stackOfSpec } from "../../../../model/releases.ts";
 import { validateNetworkSpec } from "../../../../model/validate/network.ts";
 import { validateServiceSpec } from "../../../../model/validate/service.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
@@ -17,9 +18,6 @@ import { ClusterImageInventory } from "../../../images/manager/image-inventory.t
 import { routeWarnings } from "../../../sites/manager/routes/route-warnings.ts";
 import { admissions } from "./admissions.ts";
 import { imageAndPortWarnings, settingWarnings, withSpecBeforeWrite } from "./service-notes.ts";
-
-/** Marks a service as written by a release, that is, by a deploy or rollback of its stack. */
-const origin = { isReleased: true };
 
 /** The store writes that releases perform, with the same validation and warnings as individual API requests. */
 export function releaseWrites(): Writes {
@@ -53,7 +51,7 @@ export function releaseWrites(): Writes {
           id,
           spec,
           { admissions, ...releaseAuthorship(tx, spec, nowMs) },
-          origin,
+          originOf(tx, spec),
           question,
         ),
         ...warningsOf(tx, id, nowMs),
@@ -63,7 +61,7 @@ export function releaseWrites(): Writes {
       validateServiceSpec(spec);
       const warnings = writeUpdate(
         tx,
-        { ...service, ...origin },
+        { ...service, ...originOf(tx, spec) },
         { spec, registryAuthFrom: "spec", restartsUpdate: true, cause: "start" },
         { admissions, ...releaseAuthorship(tx, spec, nowMs) },
       );
@@ -78,4 +76,9 @@ export function releaseWrites(): Writes {
       return rollOut(tx, table, id, isChosen, { nowMs, author });
     },
   };
+}
+
+// Marks a service as written by `skep deploy`. One of `stack deploy` keeps Swarm's rules for host paths and tags.
+function originOf(view: StoreView, spec: ServiceSpec): { isReleased?: true } {
+  return activeReleaseOf(view, stackOfSpec(spec))?.isTransient ? {} : { isReleased: true };
 }

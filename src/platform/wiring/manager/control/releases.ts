@@ -12,13 +12,18 @@ import { preflightTunnel } from "../../../../manager/encryption/tunnel-preflight
 import { imageKey } from "../../../../model/images/image-key.ts";
 import { isEncrypted } from "../../../../model/networks/encrypted-network.ts";
 import { specName } from "../../../../model/object-name.ts";
-import { hasSucceeded, isReleaseInProgress, releasesOf } from "../../../../model/releases.ts";
+import {
+  activeReleaseOf,
+  hasSucceeded,
+  releasesOf,
+  storedReleasesOf,
+} from "../../../../model/releases.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { acceptRelease } from "../../../deploys/manager/releases/accept.ts";
 import { acceptRollback } from "../../../deploys/manager/releases/accept-rollback.ts";
 import { markReleaseFailed } from "../../../deploys/manager/releases/apply-move.ts";
 import { progressOf } from "../../../deploys/manager/releases/progress.ts";
-import { findRelease } from "../../../deploys/manager/releases/retention.ts";
+import { findRelease, removeHistory } from "../../../deploys/manager/releases/retention.ts";
 import { compareStates } from "../../../guard/manager/compare-states.ts";
 import { dataFindings } from "../../../guard/manager/data-findings.ts";
 import { downgradeFindings } from "../../../guard/manager/downgrade-findings.ts";
@@ -27,9 +32,8 @@ import { rollbackDataFindings } from "../../../guard/manager/passed-over-data.ts
 import { plannedRunFindings } from "../../../guard/manager/run-findings.ts";
 import { sourceFindings } from "../../../guard/manager/source-findings.ts";
 import { ClusterImageInventory, canServe } from "../../../images/manager/image-inventory.ts";
-import { buildsOf, distinctBuilds, removeRelease } from "../../../images/manager/removed-builds.ts";
+import { buildsOf, distinctBuilds } from "../../../images/manager/removed-builds.ts";
 import { maskedRelease, stackMasks } from "../../../variables/manager/hidden.ts";
-import { removeUnusedSources } from "../../../variables/manager/stored.ts";
 import type { PlatformControlDeps } from "./deps.ts";
 import { releaseWrites } from "./release-writes.ts";
 
@@ -70,7 +74,7 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
       // The change guard compares the cluster before and after the release, and reports harmful effects.
       const acceptGuarded = (tx: Transaction) => {
         const before = guardedState(tx);
-        const ofSources = sourceFindings(tx, request);
+        const ofSources = request.isTransient ? [] : sourceFindings(tx, request);
         const { duplicateVolumes, finding, ...response } = accept(tx);
         // An empty `basis` means that this is a retry of a request that already created its release.
         if (response.basis === "" || request.guard === "GUARD_SKIP") return response;
@@ -108,15 +112,18 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
         return maskedRelease(isBrief || stack === "" ? withoutContent(release) : release, masks);
       };
       if (stack === "") {
-        const all = [...view.all("release")].sort(
-          (a, b) => a.stack.localeCompare(b.stack) || b.number - a.number,
-        );
+        const all = [...view.all("release")]
+          .filter(({ isTransient }) => !isTransient)
+          .sort((a, b) => a.stack.localeCompare(b.stack) || b.number - a.number);
         return { releases: all.map(redact), progress: [] };
       }
       const releases = releasesOf(view, stack);
       if (number === 0) return { releases: releases.map(redact), progress: [] };
-      const release = findRelease(releases, stack, number);
-      const isLatest = release === releases[0];
+      // A transient release is not listed, but its client follows it by its number.
+      const release =
+        storedReleasesOf(view, stack).find((stored) => stored.number === number) ??
+        findRelease(releases, stack, number);
+      const isLatest = release.isTransient || release === releases[0];
       const progress = isLatest ? progressOf(release, view, clock.now()) : [];
       return {
         releases: [redact(release)],
@@ -131,7 +138,7 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
     },
     async cancelRelease({ stack, user, number }) {
       return await store.update((tx) => {
-        const release = releasesOf(tx, stack).find(isReleaseInProgress);
+        const release = activeReleaseOf(tx, stack);
         if (number > 0 && release?.number !== number) {
           const message = `release ${number} of stack ${stack} is not being deployed, so nothing was undone`;
           throw failedPrecondition(message);
@@ -149,10 +156,7 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
       });
     },
     async removeReleases({ stack }) {
-      await store.update((tx) => {
-        for (const release of releasesOf(tx, stack)) removeRelease(tx, release);
-        removeUnusedSources(tx, stack);
-      });
+      await store.update((tx) => removeHistory(tx, stack));
       return {};
     },
     async listBuiltImages({ stack }) {

@@ -9,7 +9,7 @@ import type {
 } from "../../../../../manager/control/admission.ts";
 import { checkUnused } from "../../../../../manager/control/secrets-and-configs.ts";
 import { specName } from "../../../../../model/object-name.ts";
-import { releasesOf, stackOfSpec } from "../../../../../model/releases.ts";
+import { activeReleaseOf, stackOfSpec } from "../../../../../model/releases.ts";
 import { isRouted } from "../../../../../model/routes/service-routes.ts";
 import type { StoreView, Transaction } from "../../../../../store/store-view.ts";
 import { accessLosses } from "./access-losses.ts";
@@ -76,7 +76,7 @@ function ownersAfterRelease(
   written: ServiceSpec,
   replaced: ServiceSpec | null | undefined,
 ): RouteOwner[] {
-  const [release] = releasesOf(view, stackOfSpec(written));
+  const release = activeReleaseOf(view, stackOfSpec(written));
   const steps = release?.state === "RELEASE_DEPLOYING" ? release.steps : [];
   const specs = steps.map(({ spec }) => spec).filter(sharingHostWith(written, replaced));
   return specs.map((spec) => ({ ...ownerOfSpec(spec), inherits: true, removed: [] }));

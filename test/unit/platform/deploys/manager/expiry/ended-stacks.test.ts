@@ -1,10 +1,8 @@
 import assert from "node:assert/strict";
 import { stackLabel } from "../../../../../../src/api/syntax/stack-label.ts";
 import { ClusterError } from "../../../../../../src/base/errors.ts";
-import {
-  type Removals,
-  stackRemovalReconciler,
-} from "../../../../../../src/platform/deploys/manager/expiry/removal-reconciler.ts";
+import { stackRemovalReconciler } from "../../../../../../src/platform/deploys/manager/expiry/removal-reconciler.ts";
+import type { Removals } from "../../../../../../src/platform/deploys/manager/expiry/remove-objects.ts";
 import type { Transaction } from "../../../../../../src/store/store-view.ts";
 import { aNetwork } from "../../../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../../../support/fakes/memory-proposer.ts";

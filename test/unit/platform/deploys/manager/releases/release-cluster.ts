@@ -141,7 +141,7 @@ export class ReleaseCluster {
 
   async finish(): Promise<Release> {
     const isBusy = () =>
-      this.releases.some(isReleaseInProgress) ||
+      [...this.view.all("release")].some(isReleaseInProgress) ||
       [...this.view.all("service")].some(
         ({ updateStatus, jobStatus }) =>
           !jobStatus && /UPDATING|STARTED/.test(updateStatus?.state ?? ""),

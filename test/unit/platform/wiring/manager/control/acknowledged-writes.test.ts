@@ -137,6 +137,7 @@ const rows: { readonly [Method in keyof ControlApi]?: readonly Call[] } = {
   createRelease: [createRelease],
   cancelRelease: [createRelease, (api) => api.cancelRelease({ stack: "shop", user: "ann" })],
   removeReleases: [createRelease, (api) => api.removeReleases({ stack: "shop" })],
+  removeStack: [createRelease, (api) => api.removeStack({ stack: "shop" })],
   endStack: [(api) => api.endStack({ stack: "shop" })],
   changeVariables: [(api) => api.changeVariables({ stack: "shop", values: { A: "1" } })],
   moveVolume: [(api) => api.moveVolume({ ref: "data", node: "node2" })],

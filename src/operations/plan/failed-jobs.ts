@@ -1,33 +1,31 @@
+import { isUpdatePaused } from "../../api/wire/reasons.ts";
 import { isJob } from "../../api/wire/service.ts";
 import type { ServiceStep, StackPlan } from "../../project/plan/plan-stack.ts";
 import { isScheduled } from "../../project/values/skep-labels.ts";
 import type { OperationSession } from "../session.ts";
-import { fetchConditionState } from "./wait-for-dependencies.ts";
 
 /**
- * Marks unchanged jobs that have failed permanently, so that they run again. A service whose completion others wait for
- * counts as a job.
+ * Marks the unchanged jobs that have failed permanently, which a deploy runs again. A service whose completion others
+ * wait for counts as a job.
  */
 export async function withFailedJobs(
-  session: OperationSession,
+  { client }: OperationSession,
   plan: StackPlan,
 ): Promise<StackPlan> {
-  const completion = "service_completed_successfully";
   const awaited = plan.services
     .flatMap(({ dependsOn }) => dependsOn)
-    .filter(({ condition }) => condition === completion)
+    .filter(({ condition }) => condition === "service_completed_successfully")
     .map(({ service }) => service);
   const services: ServiceStep[] = [];
   for (const step of plan.services) {
-    const { name, present: current, changes } = step;
+    const { name, present, changes } = step;
     const isUnchangedJob =
-      current !== undefined &&
-      changes.length === 0 &&
-      (canFailPermanently(step) || awaited.includes(name));
-    // The state is "fulfilled", "waiting", or an object that describes the failure.
+      changes.length === 0 && (canFailPermanently(step) || awaited.includes(name));
+    const job =
+      isUnchangedJob && present && (await client.services.inspect(present.ID, { status: true }));
     const hasFailed =
-      isUnchangedJob &&
-      typeof (await fetchConditionState(session, current.ID, completion)) !== "string";
+      job &&
+      (job.Standing?.State === "failed" || job.Standing?.GivenUpTaskID || isUpdatePaused(job));
     services.push(hasFailed ? { ...step, runsAgain: true } : step);
   }
   return { ...plan, services };
