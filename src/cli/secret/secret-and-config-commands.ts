@@ -12,6 +12,7 @@ import {
   prettySecretOrConfig,
   type SecretOrConfigJson,
 } from "../output/pretty-secret-or-config.ts";
+import { showingServices } from "../service/service-events.ts";
 import {
   collect,
   filterQuery,
@@ -112,7 +113,7 @@ function addSecretOrConfigCommands(program: Command, noun: Noun, open: OpenSessi
         if (args.length > 1) throw invalid("file", file, "left out when labels change");
         return await updateLabels(open(), noun, name, options);
       }
-      await updateFile(open(), noun, name, await readData(noun, file), options);
+      await updateFile(showingServices(open()), noun, name, await readData(noun, file), options);
     });
   withListFlags(command.command("ls"))
     .alias("list")

@@ -140,3 +140,11 @@ export function planLines({ Backup, Volumes }: RestorePlanJson, nowMs: number): 
 export function timeAndAge(time: string, nowMs: number): string {
   return `${timeText(time)} (${elapsedInWords(nowMs - Date.parse(time)).toLowerCase()} old)`;
 }
+
+/** A line about a volume that is moving, or has arrived. */
+export function progressLine({ ID, Hostname, Transfer, State }: ClusterVolumeJson): string {
+  if (Transfer !== undefined) return `volume ${ID}: ${transferText(Transfer)}`;
+  return State === "switching"
+    ? `volume ${ID}: switching to ${Hostname}`
+    : `volume ${ID} is on ${Hostname}`;
+}

@@ -2,13 +2,14 @@ import { isJob } from "../../api/wire/service.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { ChangeGuardFlags } from "../guard/choose-action.ts";
 import { guardedWrite } from "../guard/guarded-writes.ts";
-import { notice, type OperationSession, warning } from "../session.ts";
+import { notice, warning } from "../session.ts";
 import { awaitRoutes, type WaitChoice } from "../wait/await-outcome.ts";
 import { waitForService } from "../wait/wait.ts";
+import type { ServiceSession } from "./service-event.ts";
 
 /** Gives a secret or config a new version. Rejects if the update of a service was paused or rolled back. */
 export async function updateFile(
-  session: OperationSession,
+  session: ServiceSession,
   noun: "secret" | "config",
   name: string,
   data: Buffer,

@@ -1,10 +1,11 @@
 import { escapeControl } from "../../client/text/escape-control.ts";
+import { progressLine } from "../../client/text/volume-texts.ts";
 import { nodeRefOf } from "../nodes/node-ref.ts";
 import { notice, type OperationSession } from "../session.ts";
 import { getVolumes } from "../stacks/volume-calls.ts";
 import type { WaitChoice } from "../wait/await-outcome.ts";
 import { withUndoHint } from "./undo-hint.ts";
-import { progressLine, waitForTransfer, waitForUsers } from "./wait-for-transfer.ts";
+import { waitForTransfer, waitForUsers } from "./wait-for-transfer.ts";
 
 export interface TransferOptions extends WaitChoice {
   readonly copy?: string | undefined;

@@ -1,5 +1,5 @@
 import type { ClusterVolumeJson, TransferStartedJson } from "../../api/wire/cluster-volume.ts";
-import { transferText } from "../../client/text/volume-texts.ts";
+import { progressLine } from "../../client/text/volume-texts.ts";
 import { progressReporter } from "../progress.ts";
 import { notice, type OperationSession } from "../session.ts";
 import { awaitOutcome } from "../wait/await-outcome.ts";
@@ -72,12 +72,4 @@ export function transferOutcome(
   }
   const isActivating = volumes.some(({ State, Transfer }) => State === "switching" && !Transfer);
   return isActivating ? "waiting" : "done";
-}
-
-/** A line about a volume that is moving, or has arrived. */
-export function progressLine({ ID, Hostname, Transfer, State }: ClusterVolumeJson): string {
-  if (Transfer !== undefined) return `volume ${ID}: ${transferText(Transfer)}`;
-  return State === "switching"
-    ? `volume ${ID}: switching to ${Hostname}`
-    : `volume ${ID} is on ${Hostname}`;
 }

@@ -3,7 +3,7 @@ import { isUpdatePaused, updateReason } from "../../api/wire/reasons.ts";
 import { isJob, type ServiceJson } from "../../api/wire/service.ts";
 import { isScheduled } from "../../project/values/skep-labels.ts";
 import { progressReporter } from "../progress.ts";
-import { notice, type OperationSession, warning } from "../session.ts";
+import { type OperationSession, warning } from "../session.ts";
 import {
   awaitOutcome,
   type Observation,
@@ -13,7 +13,7 @@ import {
 import { type Convergence, convergenceOf } from "./convergence.ts";
 import { observeService } from "./observe.ts";
 import { type ChangeState, serviceGraceMs } from "./outcome.ts";
-import { awaitStops, hostnamesOf, type NodeTasks, warnOfUnreachable } from "./unconfirmed-stops.ts";
+import { awaitStops, type NodeTasks, warnOfUnreachable } from "./unconfirmed-stops.ts";
 
 const defaultMonitorMs = 5_000;
 /** With the default heartbeat, a node partitioned before the command started is marked down within this time. */
@@ -29,13 +29,25 @@ export interface WaitOptions {
   readonly untilMs?: number | undefined;
 }
 
+/** How a wait has ended without an error. It "continues" in the cluster after Ctrl-C or the deadline. */
+export type WaitEnd = { readonly kind: "service-awaited"; readonly name: string } & (
+  | { readonly end: "continues" | "stopped" }
+  | {
+      readonly end: "converged" | "job-complete";
+      /** Names the unreachable nodes that may still run old tasks. */
+      readonly caveat: string | undefined;
+      /** The nodes whose old tasks have not stopped yet. */
+      readonly stops: readonly NodeTasks[];
+    }
+);
+
 /**
- * Waits until the service has converged, is stable and has its routes, and shows the progress. Ctrl-C ends only the
+ * Waits until the service has converged, is stable and has its routes, and reports the progress. Ctrl-C ends only the
  * waiting. It does not wait for a job that runs on a schedule. Rejects when the service is blocked, when a job or task has
  * failed permanently, and when the update was paused, or rolled back without `options.rollback`.
  */
 export async function waitForService(
-  session: OperationSession,
+  session: OperationSession<WaitEnd>,
   serviceId: string,
   options: WaitOptions,
 ): Promise<void> {
@@ -79,13 +91,9 @@ export async function waitForService(
       ? { ...outcome, advice: await adviceAfterPause(session, service) }
       : outcome;
   await throwUnlessDone(session, advised, () => blockedNote(session, service));
-  if (outcome === undefined)
-    return session.emit(
-      notice(
-        `\nOperation continuing in background.\nUse \`skep service ps ${serviceId}\` to check progress.`,
-      ),
-    );
-  if (service.Stopped) return session.emit(notice(`Service ${service.Spec.Name} is stopped`));
+  const kind = "service-awaited";
+  if (outcome === undefined) return session.emit({ kind, name: serviceId, end: "continues" });
+  if (service.Stopped) return session.emit({ kind, name: service.Spec.Name, end: "stopped" });
   if (state === undefined) return;
   // Wait for the old tasks to stop. With --quiet, check only once.
   const stops = await awaitStops(session, service.ID, quiet ? 0 : stopsDueMs);
@@ -142,7 +150,7 @@ function changeOf(
 }
 
 function reportEnd(
-  session: OperationSession,
+  session: OperationSession<WaitEnd>,
   { ID, Spec }: ServiceJson,
   state: Convergence,
   stops: readonly NodeTasks[],
@@ -156,13 +164,8 @@ function reportEnd(
       ),
     );
   if (!state.converged || quiet) return;
-  if (caveat) {
-    const result = isJob(Spec) ? "The job's run has ended" : `Service ${ID} is updated`;
-    session.emit(notice(`${result}, but ${caveat}`));
-    return;
-  }
-  if (stops.length > 0) session.emit(notice(`Old tasks have yet to stop on ${hostnamesOf(stops)}`));
-  session.emit(notice(isJob(Spec) ? "job complete" : `Service ${ID} converged`));
+  const end = isJob(Spec) ? "job-complete" : "converged";
+  session.emit({ kind: "service-awaited", name: ID, end, caveat, stops });
 }
 
 function failureOf(

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { NodeJson } from "../../../src/api/wire/node.ts";
 import type { ServiceJson, ServiceModeJson } from "../../../src/api/wire/service.ts";
 import type { TaskJson, TaskStateJson } from "../../../src/api/wire/task.ts";
+import { showingServices } from "../../../src/cli/service/service-events.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import { ApiError } from "../../../src/client/routes/api-error.ts";
 import { convergenceOf } from "../../../src/operations/wait/convergence.ts";
@@ -161,7 +162,7 @@ describe("waiting for a service", () => {
 
   it("ends when the tasks have run for the monitor time", async () => {
     const fake = session([{}], [running]);
-    await waitForService(fake.session, "svc1", { quiet: false });
+    await waitForService(showingServices(fake.session), "svc1", { quiet: false });
     assert.deepEqual(fake.printed, [
       "overall progress: 2 out of 2 tasks",
       "Service svc1 converged",
@@ -178,7 +179,7 @@ describe("waiting for a service", () => {
       client.get = (path) =>
         calls++ < refusals ? Promise.reject(new ApiError(503, "no leader")) : get(path);
       const now = (): number => calls * 20_000;
-      return waitForService({ ...fake.session, now }, "svc1", { quiet: true });
+      return waitForService(showingServices({ ...fake.session, now }), "svc1", { quiet: true });
     };
     await waitWith(1);
     await assert.rejects(waitWith(2), { message: "no leader" });
@@ -186,7 +187,7 @@ describe("waiting for a service", () => {
 
   it("ends immediately when an update has completed", async () => {
     const fake = session([{ UpdateStatus: { State: "completed" } }], [running]);
-    await waitForService(fake.session, "svc1", { quiet: true });
+    await waitForService(showingServices(fake.session), "svc1", { quiet: true });
     assert.equal(fake.looks(), 1);
     assert.deepEqual(fake.printed, []);
   });
@@ -211,7 +212,10 @@ describe("waiting for a service", () => {
   for (const { name, status, want } of failures) {
     it(`fails with ${name}`, async () => {
       const fake = session([status === undefined ? {} : { UpdateStatus: status }], [running]);
-      await assert.rejects(waitForService(fake.session, "svc1", { quiet: true }), want);
+      await assert.rejects(
+        waitForService(showingServices(fake.session), "svc1", { quiet: true }),
+        want,
+      );
     });
   }
 
@@ -222,20 +226,20 @@ describe("waiting for a service", () => {
       { UpdateStatus: { State: "rollback_completed", Message: "rollback completed" } as const },
     ];
     const fake = session(states, [running]);
-    await assert.rejects(waitForService(fake.session, "svc1", { quiet: true }), {
+    await assert.rejects(waitForService(showingServices(fake.session), "svc1", { quiet: true }), {
       message: `service rolled back: ${Message}`,
     });
   });
 
   it("does not fail for a requested rollback", async () => {
     const fake = session([{ UpdateStatus: { State: "rollback_completed" } }], [running]);
-    await waitForService(fake.session, "svc1", { quiet: true, rollback: true });
+    await waitForService(showingServices(fake.session), "svc1", { quiet: true, rollback: true });
   });
 
   it("overwrites its lines on a terminal, and wraps them at its width", async () => {
     const fake = session([{}], [[], running]);
     const inTerminal = { ...fake.session, terminal: true, columns: 20 };
-    await waitForService(inTerminal, "svc1", {
+    await waitForService(showingServices(inTerminal), "svc1", {
       quiet: false,
     });
     assert.deepEqual(fake.printed.slice(0, 2), [
@@ -249,7 +253,7 @@ describe("waiting for a service", () => {
     rejected.Status.Err = "no such image";
     const waiting = [aTask(1, "running"), rejected];
     const fake = session([{}], [waiting, waiting, running]);
-    await waitForService(fake.session, "svc1", { quiet: false });
+    await waitForService(showingServices(fake.session), "svc1", { quiet: false });
     assert.deepEqual(fake.printed, [
       "overall progress: 1 out of 2 tasks",
       "2/2: no such image",
@@ -261,7 +265,7 @@ describe("waiting for a service", () => {
   it("ends on Ctrl-C without stopping the update", async () => {
     const fake = session([{}], [[]]);
     fake.interrupted.abort();
-    await waitForService(fake.session, "svc1", { quiet: true });
+    await waitForService(showingServices(fake.session), "svc1", { quiet: true });
     assert.match(fake.printed.join("\n"), /continuing in background[\s\S]*service ps svc1/);
   });
 });

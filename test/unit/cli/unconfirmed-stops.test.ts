@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { showingServices } from "../../../src/cli/service/service-events.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import { ApiError } from "../../../src/client/routes/api-error.ts";
 import type { NodeStatus } from "../../../src/gen/skep/NodeStatus.ts";
@@ -61,7 +62,7 @@ describe("a command whose service has a task on another node", () => {
   for (const [name, state, task, want] of cases) {
     it(name, async () => {
       const { session, lines } = prepare(state, task);
-      await waitForService(session, "service1", { quiet: false });
+      await waitForService(showingServices(session), "service1", { quiet: false });
       assert.deepEqual(lines.slice(1), want);
     });
   }
@@ -75,15 +76,19 @@ describe("a command whose service has a task on another node", () => {
     }));
     let calls = 0;
     session.client.nodes.list = async () => (++calls < 3 ? ready : lost);
-    await waitForService({ ...session, interrupted: new AbortController().signal }, "service1", {
-      quiet: false,
-    });
+    await waitForService(
+      showingServices({ ...session, interrupted: new AbortController().signal }),
+      "service1",
+      {
+        quiet: false,
+      },
+    );
     assert.deepEqual(lines.slice(1), named);
   });
 
   it("warns even if it is quiet", async () => {
     const { session, lines } = prepare("DOWN", removed);
-    await waitForService(session, "service1", { quiet: true });
+    await waitForService(showingServices(session), "service1", { quiet: true });
     assert.deepEqual(lines, [warning]);
   });
 
