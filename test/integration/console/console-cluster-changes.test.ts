@@ -42,15 +42,13 @@ describe("changes of nodes and services in the console", function () {
     await run(`${onWorker} --name db --mount src=data,dst=/data skep-test sleep 3600`);
     const finding =
       "no other node takes the last task of service site, so visitors of shop.test get 503";
-    const refused = await cluster.first.skep("node", "drain", "h2");
+    const refused = await cluster.first.skep("node", "drain", "--on-undo", "refuse", "h2");
     assert.ok(refused.stderr.includes(finding), refused.stderr);
     await visit(page, "nodes/h2");
     await press("Drain");
     await dialog().getByText(finding).waitFor();
     await assertAccessible(page, "drain");
-    await submit();
     assert.equal((await worker()).Spec.Availability, "active");
-    await dialog().getByLabel("Accept last-task:site").check();
     await submit();
     await closed();
     assert.equal((await worker()).Spec.Availability, "drain");
