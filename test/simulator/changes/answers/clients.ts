@@ -11,7 +11,9 @@ import type { GuardFindingJson } from "../../../../src/api/wire/guard.ts";
 import { must } from "../../../../src/base/assert.ts";
 import { ApiError } from "../../../../src/client/routes/api-error.ts";
 import { requestSession } from "../../../../src/console/server/request-session.ts";
+import { errorResponseOf } from "../../../../src/console/server/route.ts";
 import { jsonRoutes, socketRoutes } from "../../../../src/console/server/routes.ts";
+import { GuardRefusal } from "../../../../src/operations/guard/review-findings.ts";
 import type { User } from "../../../support/changes/steps.ts";
 import type { SimGround } from "../ground.ts";
 
@@ -112,7 +114,11 @@ export class Clients {
 
   async #call<T>(path: string, body: unknown): Promise<T> {
     const route = must(jsonRoutes[path], `the route ${path}`);
-    return (await route({ ...this.#request(), body })) as T;
+    return (await route({ ...this.#request(), body }).catch((error: unknown) => {
+      if (!(error instanceof GuardRefusal)) throw error;
+      const { status, message, Findings } = errorResponseOf(error);
+      throw new ApiError(status, message, undefined, Findings);
+    })) as T;
   }
 
   #request() {
