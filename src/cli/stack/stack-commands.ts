@@ -9,6 +9,7 @@ import type { ReleaseEvent } from "../../operations/releases/events.ts";
 import { defaultTimeout } from "../../operations/releases/submit.ts";
 import { deployStack, waitTimeoutMsOf } from "../../operations/stack-deploy/deploy-stack.ts";
 import { planFiles, previewPlan } from "../../operations/stack-deploy/plan-files.ts";
+import type { WaitEnd } from "../../operations/wait/wait.ts";
 import { configOf, configText } from "../../project/export/print-config.ts";
 import { changesOfPlan } from "../../project/plan/object-changes.ts";
 import { hasChanges } from "../../project/plan/plan-stack.ts";
@@ -38,6 +39,7 @@ import {
 } from "../project/open-project.ts";
 import { choosesProject } from "../project/short-names.ts";
 import { defaultStackHelp, stackAndReleases } from "../project/stack-and-services.ts";
+import { showingServices } from "../service/service-events.ts";
 import { collect, type OpenSession, showingEvents } from "../session.ts";
 import { printMessage } from "../text/print-message.ts";
 import { addStackLists } from "./stack-lists.ts";
@@ -232,7 +234,9 @@ async function deploy(session: DiffSession, name: string, flags: DeployFlags): P
   session.setUnfinished?.("run the command again to deploy the rest");
   // The lines of `stack deploy` are notices, so the events of its release add nothing.
   await deployStack(
-    showingEvents<ReleaseEvent>(session, () => {}),
+    showingEvents<ReleaseEvent | WaitEnd>(session, (event) => {
+      if (event.kind === "service-awaited") showingServices(session).emit(event);
+    }),
     planned,
     flags,
   );

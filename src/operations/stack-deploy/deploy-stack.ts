@@ -17,7 +17,7 @@ import {
 import { notice, type OperationSession, warning } from "../session.ts";
 import { withDelegatedLogins } from "../stacks/delegate-logins.ts";
 import { warnOfObsoleteTasks } from "../wait/unconfirmed-stops.ts";
-import { waitForService } from "../wait/wait.ts";
+import { type WaitEnd, waitForService } from "../wait/wait.ts";
 import { followTransient, objectLines, stepLine } from "./follow-transient.ts";
 import { type PlannedStack, undoneValues } from "./plan-files.ts";
 
@@ -38,7 +38,7 @@ export function waitTimeoutMsOf({ waitTimeout = defaultTimeout }: ReleaseOptions
 
 /** Has the leader deploy the plan as a transient release, and waits as far as the options say. Undoes nothing. */
 export async function deployStack(
-  session: OperationSession<ReleaseEvent>,
+  session: OperationSession<ReleaseEvent | WaitEnd>,
   planned: PlannedStack,
   options: StackDeployOptions,
 ): Promise<void> {
