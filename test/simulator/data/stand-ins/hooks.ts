@@ -1,3 +1,4 @@
+import { accessSync } from "node:fs";
 import type { ResolveHookSync } from "node:module";
 
 /** The product's modules that would take real time or need real hosts, by the ends of their names. */
@@ -7,7 +8,7 @@ const standIns = {
   "/src/base/command.js": "./commands.js",
   "/src/base/kernel/mount-table.js": "./mount-table.js",
   "/src/base/kernel/sync-file-system.js": "./sync.js",
-  "/src/cli/pause.js": "./pause.js",
+  "/src/operations/pause.js": "./pause.js",
   "/src/model/volumes/driver-options.js": "./volume-options.js",
   "/src/base/user-paths/file-step.js": "./file-step.js",
   "/src/worker/executor/await-listening.js": "./listening.js",
@@ -19,6 +20,9 @@ export const resolve = replacing(standIns, import.meta.url);
 
 /** A hook that gives the product these files, relative to `base`, in place of its modules. */
 export function replacing(files: Readonly<Record<string, string>>, base: string): ResolveHookSync {
+  // A module that has moved would run unreplaced.
+  for (const end of Object.keys(files).filter((name) => name.startsWith("/src/")))
+    accessSync(new URL(`..${end}`, product));
   return (specifier, context, next) => {
     const found = next(specifier, context);
     const [, file] = Object.entries(files).find(([end]) => found.url.endsWith(end)) ?? [];
