@@ -9,7 +9,8 @@ export function ActionMessages() {
   if (messages.length === 0) return null;
   return (
     <section class="action-messages" aria-label="Messages">
-      <div role="alert">
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: Many messages scroll, also by the keyboard. */}
+      <div role="alert" tabIndex={0}>
         {messages.map(({ kind, text }) => (
           <p key={text} class={`notice ${tones[kind]}`}>
             {text}
