@@ -4,14 +4,17 @@ import "./styles/components.css";
 import "./styles/table.css";
 import "./shell/shell.css";
 import { render } from "preact";
+import { showMessagesWith } from "./api/client.ts";
 import { readAddress } from "./navigation/address.ts";
 import { App } from "./shell/app.tsx";
 import { keepFocus } from "./shell/keep-focus.ts";
 import { followCluster } from "./state/live.ts";
+import { showMessages } from "./state/messages.ts";
 import { followTheme } from "./state/theme.ts";
 
 followTheme();
 keepFocus();
+showMessagesWith(showMessages);
 addEventListener("hashchange", () => void readAddress());
 void readAddress().then(followCluster);
 render(<App />, document.body);

@@ -1,9 +1,9 @@
 import { reasonHeader } from "../../../api/syntax/reasons/kinds.ts";
+import type { ConsoleMessageJson } from "../../../api/wire/console.ts";
 import type { GuardFindingJson } from "../../../api/wire/guard.ts";
 import { warningHeader } from "../../../api/wire/warning-header.ts";
 import { ApiError, hasStatus } from "../../../client/routes/api-error.ts";
 import type { RequestExtras } from "../../../client/routes/caller.ts";
-import { showMessages } from "../state/messages.ts";
 import { messagesOf } from "./answer-messages.ts";
 
 /** Whether the request failed for lack of permission. */
@@ -17,6 +17,13 @@ export const connectionHint =
 const tokenName = "skep-token";
 const readTimeoutMs = 30_000;
 const writeTimeoutMs = 300_000;
+
+let showMessages: (messages: readonly ConsoleMessageJson[]) => void = () => {};
+
+/** Sets what shows the warnings of every write, so that no page can omit them. */
+export function showMessagesWith(show: typeof showMessages): void {
+  showMessages = show;
+}
 
 /** Calls an endpoint of the console server (the local `skep dashboard` process), such as "/console/session". */
 export function callConsole<T>(path: string, body?: unknown): Promise<T> {
@@ -33,7 +40,7 @@ export function token(): string {
   return localStorage.getItem(tokenName) ?? "none";
 }
 
-/** Makes a request to the console's server. The warnings of a write are shown here, so that no page can omit them. */
+/** Makes a request to the console's server. */
 export async function request<T>(
   method: string,
   path: string,
