@@ -4,7 +4,7 @@ import {
   describeResources,
   type RemovalOptions,
   removeStack,
-} from "../../operations/stacks/remove-stack.ts";
+} from "../../operations/stack-removal/remove-stack.ts";
 import { checkAllExist } from "../input/check-all-exist.ts";
 import { confirm } from "../input/confirm.ts";
 import { withAcceptFlag } from "../input/guard-flags.ts";

@@ -1,5 +1,5 @@
 import { ApiError } from "../../client/routes/api-error.ts";
-import { removeStack } from "../../operations/stacks/remove-stack.ts";
+import { removeStack } from "../../operations/stack-removal/remove-stack.ts";
 import { checkStackName } from "../../project/names.ts";
 import { textField } from "./fields.ts";
 import type { JsonCall } from "./route.ts";

@@ -3,7 +3,7 @@ import { errorMessage } from "../../../base/errors.ts";
 import { hasReason, hasStatus, ignoring } from "../../../client/routes/api-error.ts";
 import type { RequestExtras } from "../../../client/routes/caller.ts";
 import type { OperationSession } from "../../session.ts";
-import { listStackObjects } from "../stack-state.ts";
+import { listStackObjects } from "../../stacks/stack-state.ts";
 
 /** Asks the leader to remove a stack's objects. Version 0.8.0 needs a request for each. */
 export async function requestRemoval(

@@ -7,12 +7,12 @@ import { withoutReview } from "../guard/guarded-writes.ts";
 import { pause } from "../pause.ts";
 import { withRetry } from "../retry-request.ts";
 import { notice, type OperationSession } from "../session.ts";
+import { listExpiries, removeStackAndVolumes } from "../stacks/expiries.ts";
+import { listStackObjects, listStackServices } from "../stacks/stack-state.ts";
+import { printRetainedVariables } from "../stacks/stored-values.ts";
+import { listVolumes } from "../stacks/volume-calls.ts";
 import { isOnlyOnDownNodes, tasksByNode, warnOfRemovedStack } from "../wait/unconfirmed-stops.ts";
-import { listExpiries, removeStackAndVolumes } from "./expiries.ts";
 import { requestRemoval } from "./migrations/remove-each.ts";
-import { listStackObjects, listStackServices } from "./stack-state.ts";
-import { printRetainedVariables } from "./stored-values.ts";
-import { listVolumes } from "./volume-calls.ts";
 
 const pollMs = 300;
 /** How long an object may stay in use, as by a container that is stopping, before that is a failure. */
