@@ -34,6 +34,10 @@ const rules: Record<string, Rule> = {
   "RepositoryStatus.originalWroteAt": { ifLost: "the next scan of the repository finds it" },
   "OneOffSpec.isDetached": { feature: detachedRuns },
   "Service.servedImages": { ifLost: "they are inferred from the revisions that have completed" },
+  "Release.isTransient": {
+    ifLost: "it counts as an ordinary release, like one that such a leader accepts",
+  },
+  "ReleaseStep.edit": { ifLost: "no manual change is recorded for the step" },
   "ReleaseStep.isDeferred": { ifLost: "the step does not wait for the others, as in that release" },
   "Service.runs": { ifLost: "earlier runs are not listed, and the current one has no author" },
   "Secret.sources": {

@@ -289,6 +289,8 @@ async function removeStack(request: RestRequest, { backend }: RestContext): Prom
 async function removeObjects(request: RestRequest, { backend }: RestContext): Promise<Reply> {
   const call = backend.cluster.removeStack({ stack: stackOf(request), ...guardOf(request) });
   const response = await call.catch(rethrowFindings);
+  // The journal omits a request that has changed nothing.
+  if (response.objects.every(({ error }) => error !== "")) request.onEffect?.({ changes: [] });
   const json = response.objects.map(
     ({ kind, name, error, isInUse }): ObjectRemovalJson => ({
       Kind: kind,

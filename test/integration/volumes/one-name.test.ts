@@ -88,6 +88,14 @@ describe("one volume name", function () {
     });
   }
 
+  it("is listed by `stack rm` for a slot that was scaled down", async () => {
+    write({ web: onePerNode }, { name: "slots_data-{{.Task.Slot}}" });
+    await commands["skep stack deploy"]("slots");
+    await untilSeen(cluster, "slots_web", ["web1", "web2"]);
+    await run("service scale slots_web=1");
+    assert.match(await run("stack rm slots"), /volume rm --cluster slots_data-1 slots_data-2$/m);
+  });
+
   it("is checked before `skep stack deploy` writes its first service", async () => {
     write({ a: {}, web: onePerNode });
     assert.match(

@@ -97,6 +97,7 @@ export const journalActions: Readonly<Record<string, JournalAction>> = {
     }),
   }),
   "POST /stacks/{name}/cancel": stack("The deploy of stack % was cancelled", { kind: "release" }),
+  "DELETE /stacks/{name}/objects": stack("Stack % was removed"),
   "DELETE /stacks/{name}": stack("Stack % was removed with its volumes"),
   "POST /routes/maintenance": { target: "site", text: "The maintenance of % began" },
   "DELETE /routes/maintenance": { target: "site", text: "The maintenance of % ended" },

@@ -69,6 +69,8 @@ describe("the actions that a user is offered", () => {
     it(`are those that are not refused for ${user}`, async () => {
       const all = Object.keys(actions) as ActionName[];
       const removals = all.filter((action) => action.endsWith(".remove"));
+      // Removing a stack takes its objects along.
+      removals.sort((a, b) => Number(a === "stack.remove") - Number(b === "stack.remove"));
       for (const action of [...all.filter((each) => !removals.includes(each)), ...removals]) {
         let refs = ["shop_x", "blog_x", "shop_root", "shop_was"];
         if (action.startsWith("stack."))

@@ -1,4 +1,5 @@
 import type { Node } from "../../../../gen/skep/Node.ts";
+import type { Release } from "../../../../gen/skep/Release.ts";
 import { agreedNowMs } from "../../../../model/agreed-time.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
 import { timestampMs } from "../../../../model/time.ts";
@@ -27,8 +28,11 @@ export function* journalEntriesOf(
     if (event.table === "service") {
       const { object, previous } = event;
       yield* failureEntries(object, previous);
-      if (!isReleasing(events, stackOfSpec((previous ?? object).spec)))
-        yield* serviceWriteEntries(isRemoved ? undefined : object, previous, atMs);
+      const release = writingRelease(events, stackOfSpec((previous ?? object).spec));
+      // Other releases have entries of their own.
+      if (release === undefined || release.isTransient)
+        for (const entry of serviceWriteEntries(isRemoved ? undefined : object, previous, atMs))
+          yield release?.origin ? { ...entry, user: release.origin.user } : entry;
     } else if (event.table === "node") {
       const node = hostnameOf(event.object);
       const changes = nodeChanges(isRemoved ? undefined : event.object, event.previous);
@@ -60,20 +64,22 @@ export function* entriesFromState(view: StoreView): Generator<Entry> {
   for (const service of [...view.all("service")]) yield* failureEntries(service);
 }
 
-// Whether a release (a deploy or rollback) made this write. A release updates its step in the same transaction as the
+// The release (a deploy or rollback) that made this write. A release updates its step in the same transaction as the
 // service, and a manual change does not.
-function isReleasing(events: readonly StoreEvent[], stack: string): boolean {
-  return events.some((event) => {
-    if (event.table !== "release" || event.object.stack !== stack || event.object.isTransient)
-      return false;
-    const before = event.previous?.steps;
-    return event.object.steps.some(({ begunAt, undoneAt }, index) => {
-      const previous = before?.[index];
-      const hasBegunChanged = Boolean(begunAt) !== Boolean(previous?.begunAt);
-      const hasUndoneChanged = Boolean(undoneAt) !== Boolean(previous?.undoneAt);
-      return hasBegunChanged || hasUndoneChanged;
+function writingRelease(events: readonly StoreEvent[], stack: string): Release | undefined {
+  for (const event of events) {
+    if (event.table !== "release" || event.object.stack !== stack || event.kind === "remove")
+      continue;
+    const hasMoved = event.object.steps.some(({ begunAt, undoneAt }, index) => {
+      const previous = event.previous?.steps[index];
+      return (
+        Boolean(begunAt) !== Boolean(previous?.begunAt) ||
+        Boolean(undoneAt) !== Boolean(previous?.undoneAt)
+      );
     });
-  });
+    if (hasMoved) return event.object;
+  }
+  return undefined;
 }
 
 function nodeChanges(node: Node | undefined, before: Node | undefined): JournalEvent[] {
