@@ -3,6 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { CommanderError } from "commander";
+import { ClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { exitCodeOf } from "../../../src/cli/exit-code.ts";
 import { makeProgram } from "../../../src/cli/program.ts";
@@ -10,6 +11,7 @@ import { formatUserError } from "../../../src/cli/session.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import { isReleaseInProgress } from "../../../src/model/releases.ts";
 import { RestApp } from "../../../src/rest/app.ts";
+import type { ClusterApi } from "../../../src/rest/backend/cluster-api.ts";
 import { RestServer } from "../../../src/rest/server.ts";
 import { FakeBackend } from "../../support/fakes/fake-backend.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
@@ -36,11 +38,23 @@ describe("the commands of skep stack", () => {
   const folder = tempFolder("stack");
   let server: RestServer;
   const cluster = new ReleaseCluster();
+  /** The leader of the previous release ignores new fields, and lacks new methods. */
+  let hasOldLeader = false;
   const exitCodeBefore = process.exitCode;
 
   before(async () => {
     const deps = { clock: cluster.memory.clock, random: seededRandom(1), log: silentLogger };
-    const backend = { cluster: cluster.control, node: new FakeBackend(deps).node };
+    const { control } = cluster;
+    const api: ClusterApi = {
+      ...control,
+      createRelease: (request) =>
+        control.createRelease({ ...request, ...(hasOldLeader && { isTransient: false }) }),
+      async removeStack(request) {
+        if (hasOldLeader) throw new ClusterError("UNIMPLEMENTED", "unknown method");
+        return await control.removeStack(request);
+      },
+    };
+    const backend = { cluster: api, node: new FakeBackend(deps).node };
     server = new RestServer({ app: new RestApp({ backend, ...deps }), ...deps });
     await cluster.memory.store.update((tx) => {
       for (const node of [...tx.all("node")]) {
@@ -224,6 +238,27 @@ describe("the commands of skep stack", () => {
       assert.equal(result.exitCode, exitCode);
     });
   }
+
+  it("deploys and removes a stack with a leader of the previous release", async () => {
+    hasOldLeader = true;
+    const texts = [];
+    for (const line of [
+      "stack deploy -c @a.yml old",
+      "stack services -q old",
+      "stack rm old",
+      "stack ls",
+    ])
+      texts.push((await run(line)).text);
+    hasOldLeader = false;
+    const [deployed = "", services = "", removed = "", left = ""] = texts;
+    assert.match(
+      deployed,
+      /this is release 1 of stack old, which is undone if it fails\n.*service old_web$/s,
+    );
+    assert.match(services, /^\w+\n\w+$/);
+    assert.match(removed, /^Removing service old_db\n.*Removing network old_front$/s);
+    assert.doesNotMatch(left, /old/);
+  });
 
   const stacks: { name: string; files: string[]; before?: string[] }[] = [
     { name: "web", files: ["web/compose.yml"] },
