@@ -5,7 +5,6 @@ import { ResponseCache } from "../../client/connection/response-cache.ts";
 import type { Project } from "../project/project.ts";
 import type { OperationSession } from "../session.ts";
 import { listServicesWithStatus, listStackServices } from "../stacks/stack-state.ts";
-import { observeService } from "../wait/observe.ts";
 
 /**
  * Prefetches in parallel everything that a deploy will read from a remote daemon, to save round trips. Errors are left
@@ -18,7 +17,7 @@ export function prefetchStack(session: OperationSession, { stack, draft }: Proje
   client.responseCache ??= new ResponseCache(systemClock);
   const readJobs = async () => {
     const jobs = (await listStackServices(session, stack)).filter(({ Spec }) => isJob(Spec));
-    await Promise.all(jobs.map(({ ID }) => observeService(session, ID)));
+    await Promise.all(jobs.map(({ ID }) => client.services.inspect(ID, { status: true })));
   };
   const { nodes, networks, secrets, configs, clusterVolumes } = client;
   const lists = [nodes, networks, secrets, configs, clusterVolumes].map((kind) => kind.list());

@@ -127,7 +127,7 @@ async function submit(
     },
   ).catch((error: unknown) => {
     // Docker's `stack deploy` stops halfway at a refusal, so say that this one has not begun.
-    if (error instanceof ApiError && error.status === 400)
+    if (error instanceof ApiError && [400, 409].includes(error.status))
       error.message += "\nnothing was deployed";
     throw error;
   });
