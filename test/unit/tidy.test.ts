@@ -199,6 +199,8 @@ const matchesMessage = [
 const mayMatchMessages = [
   // Redacts the texts of other programs.
   "rest/access/values/redact-message.ts",
+  // Replaces the ids in Docker's texts, which the leader must keep.
+  "rest/name-ids.ts",
   "platform/monitoring/manager/history/store/segment-files.ts",
   "api/syntax/reasons/from-texts.ts",
   "store/migrations/reason-texts.ts",

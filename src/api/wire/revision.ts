@@ -1,4 +1,3 @@
-import { summaryKeysOf } from "../specs/compose-key.ts";
 import type { ServiceSpecJson } from "./service.ts";
 
 /** An entry of GET /services/{id}/revisions, which lists the newest first. Not part of Docker's API. */
@@ -24,30 +23,4 @@ export interface RevisionJson {
   readonly Image: string;
   /** A manager of the previous release omits it for readers. */
   readonly Spec?: ServiceSpecJson;
-}
-
-const changesShownMax = 4;
-
-/** How a revision came about, such as "release 7: image, environment.MODE". */
-export function describeRevision(revision: RevisionJson): string {
-  const { Number: number, Release, Cause, Restores, Changes } = revision;
-  const target = Restores > 0 ? ` to ${Restores}` : "";
-  const causes = {
-    update: number === 1 ? "created" : "",
-    rollback: `rollback${target}`,
-    "automatic-rollback": `automatic rollback${target}`,
-    "abandoned-rollback": `return${target} after a failed rollback`,
-  };
-  const names = summaryKeysOf(Changes);
-  const more = names.length - changesShownMax;
-  const fields = [...names.slice(0, changesShownMax), ...(more > 0 ? [`${more} more`] : [])];
-  const origin = [Release > 0 ? `release ${Release}` : "", causes[Cause]].filter(Boolean);
-  return [origin.join(", "), fields.join(", ")].filter(Boolean).join(": ");
-}
-
-/** What a revision means for a rollback: "current", "rollback target", "left failing" or "". */
-export function revisionRole(revision: RevisionJson): string {
-  if (revision.IsCurrent) return "current";
-  if (revision.IsTarget) return "rollback target";
-  return revision.LeftFailing && revision.Outcome !== "failed" ? "left failing" : "";
 }

@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
-import { describeRevision, type RevisionJson, revisionRole } from "../../api/wire/revision.ts";
+import type { RevisionJson } from "../../api/wire/revision.ts";
+import { describeRevision, revisionRole } from "../../client/text/revision-texts.ts";
 import { formatAge, parseTime } from "../../client/text/units.ts";
 import { redactStoredValues } from "../../operations/stacks/stored-values.ts";
 import { type OpenSession, printList, type Session } from "../session.ts";

@@ -1,4 +1,4 @@
-import { composeKeyOf, isRedundant } from "../../api/specs/compose-key.ts";
+import { composeKeyOf, isRedundant, snakeCase } from "../../api/specs/compose-key.ts";
 import type { DryRunResponseJson, DryRunServiceJson } from "../../api/wire/dry-run.ts";
 import { isUpdatePaused } from "../../api/wire/reasons.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
@@ -97,9 +97,13 @@ export function changeLines(changes: readonly FieldChange[], indent = "    "): s
     .sort((a, b) => byText(a.key, b.key))
     .map(({ field, key, before, after }) => {
       if (isFileId(field)) return `~ ${key.replace(/\.content$/, "")}: other content`;
-      if (before === undefined) return `+ ${key}${valueText(after)}`;
-      if (after === undefined) return `- ${key}${valueText(before)}`;
-      return `~ ${key}: ${before} -> ${after}`;
+      // A compose file spells the mode ReplicatedJob as replicated-job.
+      const [from, to] = [before, after].map((value) =>
+        field === "Mode" && value ? snakeCase(value).replace("_", "-") : value,
+      );
+      if (from === undefined) return `+ ${key}${valueText(to)}`;
+      if (to === undefined) return `- ${key}${valueText(from)}`;
+      return `~ ${key}: ${from} -> ${to}`;
     })
     .map((line) => indent + line.replace(/(@sha256:[0-9a-f]{12})[0-9a-f]{52}/g, "$1…"));
 }

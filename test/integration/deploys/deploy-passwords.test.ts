@@ -64,7 +64,7 @@ describe("the passwords of a project", function () {
     await withoutPasswords("stack deploy --build --dry-run -c compose.yaml site", 2);
     const output = await withoutPasswords("deploy");
     assert.match(output, /~ environment\.PASSWORD: \(hidden\)/);
-    assert.doesNotMatch(output, /Step|Image/);
+    assert.doesNotMatch(output, /Step|Image|~ image/);
     const exitCodes = {
       "stack diff site 1 2": 2,
       "stack rollback --dry-run": 2,

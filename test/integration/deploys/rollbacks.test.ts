@@ -105,18 +105,18 @@ describe("a stack in an incident", function () {
     await project.skep("secret update guard_key rotated");
     assert.match(await project.skep("service rollback guard_web", 1), /restore:guard_web/);
     await project.skep("service scale guard_web=2");
-    assert.match(await project.skep("rollback", 1), /Replicas.*nothing was rolled back/s);
+    assert.match(await project.skep("rollback", 1), /deploy\.replicas.*nothing was rolled back/s);
 
     const line = `echo keep | script -qec "${binaries.skep} -H unix://${cluster.first.socket} rollback guard" /dev/null`;
     const { stdout } = await runCommand("sh", ["-c", line], { timeoutMs: 120_000 });
     assert.match(stdout, /Keep these changes.*is serving/s);
     assert.equal(await replicasAt("guard_web", "2"), 2);
     assert.match(await key(), /rotated/);
-    assert.match(await project.skep("deploy --resolve-image never", 1), /Replicas/);
+    assert.match(await project.skep("deploy --resolve-image never", 1), /deploy\.replicas/);
 
     assert.match(
       await project.skep("rollback --on-undo warn"),
-      /by hand.*Replicas.*keeps today's secret guard_key/s,
+      /by hand.*deploy\.replicas.*keeps today's secret guard_key/s,
     );
     assert.equal(await replicasAt("guard_web", "1"), 1);
     assert.match(await key(), /rotated/);

@@ -164,7 +164,7 @@ table(
     ],
     "gets a field without a value": [
       { ...running(plain), changes: [{ field: "Init", after: "(present)" }] },
-      "~ service s_a\n    + Init",
+      "~ service s_a\n    + init",
     ],
     "shows no internal fields if it is new": [
       { spec: withSecret },
@@ -196,7 +196,7 @@ table(
   {
     "is reported if the release changes it": [
       { ContainerSpec: { User: "file" } },
-      having([{ text: /bob.*service s_a: User$/ }]),
+      having([{ text: /bob.*service s_a: user$/ }]),
     ],
     "is not reported if it stays": [{ ContainerSpec: { User: "hand" } }, []],
   },

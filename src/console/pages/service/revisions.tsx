@@ -1,5 +1,6 @@
-import { describeRevision, type RevisionJson, revisionRole } from "../../../api/wire/revision.ts";
+import type { RevisionJson } from "../../../api/wire/revision.ts";
 import type { ServiceJson } from "../../../api/wire/service.ts";
+import { describeRevision, revisionRole } from "../../../client/text/revision-texts.ts";
 import { api } from "../api/daemon.ts";
 import { LoadError } from "../components/load-error.tsx";
 import { Card } from "../components/page.tsx";

@@ -88,6 +88,11 @@ describe("the compose key of a field", () => {
     }
   });
 
+  it("has the value of a compose file for the mode", () => {
+    const change = { field: "Mode", before: "Global", after: "ReplicatedJob" };
+    assert.deepEqual(changeLines([change], ""), ["~ deploy.mode: global -> replicated-job"]);
+  });
+
   it("names a list item once in a summary, and leaves out the labels of a stack deploy", () => {
     const mount = ["", ".Source", ".Target"].map((rest) => inContainer(`Mounts[/d]${rest}`));
     const changed = [...mount, "Labels[com.docker.stack.image]", inContainer("Image")];

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
-import { describeRevision, type RevisionJson } from "../../../../src/api/wire/revision.ts";
+import type { RevisionJson } from "../../../../src/api/wire/revision.ts";
 import type { ServiceJson } from "../../../../src/api/wire/service.ts";
+import { describeRevision } from "../../../../src/client/text/revision-texts.ts";
 import { parseRegistryAuth } from "../../../../src/model/images/registry-auth.ts";
 import { readServiceSpec } from "../../../../src/rest/translate/services/service-spec.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
