@@ -53,7 +53,7 @@ export function onlyAccepting(
  * Request options for the writes of a series whose dry run had these findings. The states in between may have notices
  * that the outcome lacks, but the leader still refuses other harm.
  */
-export function afterReview(
+function afterReview(
   { accept = [] }: ChangeGuardFlags,
   findings: readonly GuardFindingJson[],
 ): RequestExtras {
@@ -84,7 +84,7 @@ export async function guardShutdown(
 }
 
 /** Dry-runs a series of writes. Undefined on dockerd, and on errors that the real writes will report more clearly. */
-export function preflight(
+function preflight(
   session: OperationSession,
   change: Partial<DryRunJson>,
 ): Promise<DryRunResponseJson | undefined> {
