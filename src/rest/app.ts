@@ -1,4 +1,5 @@
 import { Readable } from "node:stream";
+import { withComposeKeys } from "../api/specs/compose-key.ts";
 import { reasonHeader } from "../api/syntax/reasons/kinds.ts";
 import type { LinkStatusJson } from "../api/wire/link.ts";
 import { versionHeader } from "../api/wire/versions.ts";
@@ -137,9 +138,11 @@ export class RestApp {
     { status, message }: HttpError,
   ): Promise<string> {
     const isRefusal = [400, 403, 409].includes(status);
-    if (!isRefusal || !isSkepClient(headers) || !hasIds(message)) return message;
+    if (!isRefusal || !isSkepClient(headers)) return message;
+    const text = withComposeKeys(message);
+    if (!hasIds(text)) return text;
     const backend = this.#readingContext(caller)?.backend;
-    return backend?.node.swarmState().manager ? await nameIds(message, backend.cluster) : message;
+    return backend?.node.swarmState().manager ? await nameIds(text, backend.cluster) : text;
   }
 
   async #dispatch(request: AppRequest): Promise<Reply> {

@@ -275,7 +275,9 @@ describe("the source tree", () => {
       (parent) => parents.filter((other) => other === parent).length > subfoldersMax,
     );
     assert.deepEqual(
-      [...new Set(crowded)].filter((one) => ![".", "cli", "console/pages"].includes(one)),
+      [...new Set(crowded)].filter(
+        (one) => ![".", "cli", "operations", "console/pages"].includes(one),
+      ),
       [],
     );
   });

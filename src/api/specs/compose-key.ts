@@ -118,6 +118,14 @@ export function composeKeyOf(field: string): string {
   return keysOfLabels.get(key) ?? key;
 }
 
+/** Replaces the paths of a service's fields in a message by their compose keys. Quoted input stays as it is. */
+export function withComposeKeys(message: string): string {
+  return message.replace(
+    /"[^"]*"|\b(?:Spec\.)?((?:TaskTemplate|UpdateConfig|RollbackConfig|EndpointSpec)(?:\.\w+|\[\d+\])+)/g,
+    (text, field?: string) => (field && composeKeyOf(field)) || text,
+  );
+}
+
 /** The path of the list item that a field belongs to, such as a mount or a network. Undefined for other fields. */
 export function itemOf(field: string): string | undefined {
   return /^[\w.]+\.(Mounts|Ports|Secrets|Configs|Networks|Ulimits)\[.*?\](?=$|\.[A-Z])/s.exec(

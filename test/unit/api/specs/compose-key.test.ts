@@ -3,12 +3,17 @@ import { serviceKeys } from "../../../../src/api/fields/compose-service-keys.ts"
 import { upKeys } from "../../../../src/api/fields/compose-up-keys.ts";
 import { rowsOf } from "../../../../src/api/fields/field.ts";
 import { serviceFields } from "../../../../src/api/fields/service-fields.ts";
-import { composeKeyOf, summaryKeysOf } from "../../../../src/api/specs/compose-key.ts";
+import {
+  composeKeyOf,
+  summaryKeysOf,
+  withComposeKeys,
+} from "../../../../src/api/specs/compose-key.ts";
 import { optionLabels } from "../../../../src/api/syntax/compose-labels.ts";
 import { mayBePassword, withoutValues } from "../../../../src/api/syntax/diff-values.ts";
 import { privilegeLabels } from "../../../../src/api/syntax/privileges/privilege-labels.ts";
 import { byText } from "../../../../src/base/lists.ts";
 import { changeLines } from "../../../../src/project/plan/print-diff.ts";
+import { table } from "../../../support/tables.ts";
 
 const inContainer = (field: string) => `TaskTemplate.ContainerSpec.${field}`;
 const isMap = /(^|\.)(Env|Labels|Sysctls|DriverOpts|LogDriver\.Options|DriverConfig\.Options)$/;
@@ -98,4 +103,19 @@ describe("the compose key of a field", () => {
     const changed = [...mount, "Labels[com.docker.stack.image]", inContainer("Image")];
     assert.deepEqual(summaryKeysOf(changed), ["volumes[/d]", "image"]);
   });
+});
+
+table("a refusal", withComposeKeys, {
+  "names the compose key beside the flag": [
+    'invalid --mount (TaskTemplate.ContainerSpec.Mounts[0].Type): "x" is not one of bind, volume',
+    'invalid --mount (volumes[0].type): "x" is not one of bind, volume',
+  ],
+  "ends a key before a full stop": [
+    "check UpdateConfig.Order.",
+    "check deploy.update_config.order.",
+  ],
+  "keeps the user's input": [
+    'no such label "TaskTemplate.Mine"',
+    'no such label "TaskTemplate.Mine"',
+  ],
 });
