@@ -48,6 +48,23 @@ describe("the commands of a team in the simulator", function () {
     );
   });
 
+  it("have the same findings and effects in the CLI and in the console", async () => {
+    await simulate(
+      ["--parity", "--seeds", "24"],
+      [
+        ...["deploy", "rollback", "scale", "image", "restart", "service rollback"],
+        ...["drain", "activate", "remove", "env set", "rotate", "new login", "stop"],
+        ...["deploy", "rollback", "service rollback"].flatMap((kind) => [
+          `${kind}: refused`,
+          `${kind} with answers`,
+          `${kind}: warned`,
+        ]),
+        ...["deploy: failed", "drain: warned", "scale: warned", "image: warned"],
+        ...["login:", "data:", "port:", "restore:"],
+      ],
+    );
+  });
+
   it("avoid the known faults of partial changes", async () => {
     await simulate(["--example", "all"], ["partial deploy"]);
   });

@@ -42,6 +42,18 @@ describe("one seed of each simulator", function () {
 
   it("changes", () => assertSeedPasses(process.execPath, mainOf("changes")));
 
+  it("the CLI and the console on equal clusters", async () => {
+    const flags = ["--parity", "--from", "10"];
+    const counts = await assertSeedPasses(process.execPath, mainOf("changes"), ...flags);
+    for (const event of [
+      "deploy: refused",
+      "deploy with answers",
+      "deploy: warned",
+      "drain: warned",
+    ])
+      assert.ok(counts.includes(`"${event}"`), `the seed lacks ${event}`);
+  });
+
   it("data", async function () {
     if (process.getuid?.() !== 0) this.skip(); // It mounts.
     await assertSeedPasses("unshare", "--mount", process.execPath, mainOf("data"));
@@ -52,10 +64,11 @@ function mainOf(simulator: string): string {
   return fileURLToPath(new URL(`../simulator/${simulator}/main.js`, import.meta.url));
 }
 
-async function assertSeedPasses(program: string, ...args: string[]): Promise<void> {
+async function assertSeedPasses(program: string, ...args: string[]): Promise<string> {
   const { exitCode, stdout, stderr } = await tryCommand(program, [...args, "--seeds", "1"], {
     timeoutMs: 600_000,
   });
   assert.equal(exitCode, 0, stdout + stderr);
   assert.match(stdout, /^1 passed, 0 failed/m);
+  return stdout;
 }

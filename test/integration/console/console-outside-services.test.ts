@@ -51,12 +51,16 @@ describe("the console with services outside the swarm", function () {
 
     after(() => registry?.close());
 
-    /** Moves the tag to an image that prints `version`, and that only the registry has. Returns its short digest. */
-    async function push(version: string): Promise<string> {
+    /** Moves a tag to an image that prints `version`, and that only the registry has. Returns its short digest. */
+    async function push(version: string, name = tag): Promise<string> {
       const cmd = ["sh", "-c", `echo version ${version}; exec sleep 1000`];
-      await cluster.first.api("POST", "/images/load?quiet=1", await buildTestImage({ tag, cmd }));
-      const output = await run(`push ${tag}`);
-      await run(`image rm ${tag}`);
+      await cluster.first.api(
+        "POST",
+        "/images/load?quiet=1",
+        await buildTestImage({ tag: name, cmd }),
+      );
+      const output = await run(`push ${name}`);
+      await run(`image rm ${name}`);
       return must(/digest: sha256:(\w{12})/.exec(output)?.[1], `a digest in ${output}`);
     }
 
@@ -94,17 +98,28 @@ describe("the console with services outside the swarm", function () {
       task = await runs("two", task);
     });
 
-    it("previews the new digest for an unchanged file, and deploys no other", async () => {
-      const previewed = await push("three");
-      await steps.editStack(page, "site");
+    it("keeps the image of a line that was not edited", async () => {
+      const before = await imageOfWeb();
+      await push("three");
+      await steps.editStack(page, "site", (text) => text.replace("monitor: 1s", "monitor: 2s"));
+      await steps.preview(page, "1s -> 2s");
+      await steps.deploy(page, "site");
+      assert.equal(await imageOfWeb(), before);
+    });
+
+    it("deploys an edited image only with the digest of its preview", async () => {
+      const next = tag.replace(":stable", ":next");
+      const previewed = await push("four", next);
+      await page.reload();
+      await steps.editStack(page, "site", (text) => text.replace(tag, next));
       await steps.preview(page, previewed);
-      const [before, newest] = [await imageOfWeb(), await push("four")];
+      const [before, newest] = [await imageOfWeb(), await push("five", next)];
       await steps.startDeploy(page);
       await steps.see(page, /Preview again/);
       assert.equal(await imageOfWeb(), before);
       await steps.preview(page, newest);
       await steps.deploy(page, "site");
-      task = await runs("four", task);
+      task = await runs("five", task);
     });
 
     it("rolls back to the image of a release, which the tag has left", async () => {

@@ -16,6 +16,7 @@ import { HostClock } from "../world/sim-clock.ts";
 import { Timeline } from "../world/sim-timeline.ts";
 import { builtImages } from "./stand-ins/builder.ts";
 import { heads } from "./stand-ins/git.ts";
+import { consoleTime } from "./stand-ins/request-session.ts";
 import { startWorker } from "./worker.ts";
 
 const timeMaxMs = 3_600_000;
@@ -64,6 +65,7 @@ export class SimGround implements Ground {
   constructor(folder: string) {
     this.#folder = folder;
     builtImages.clear();
+    consoleTime.now = () => this.clock.now();
     // A command that has waited for long polls less often, which saves CPU time.
     commandTime.sleep = (ms) =>
       this.sleep(Math.max(ms, (this.clock.now() - this.#commandStartMs) / 3));
@@ -118,9 +120,10 @@ export class SimGround implements Ground {
     user: User,
     line: string,
     meanwhile?: () => Promise<void>,
-  ): Promise<Answer & { readonly warnings: readonly string[] }> {
+  ): Promise<Answer & { readonly warnings: readonly string[]; readonly error: string }> {
     const warnings: string[] = [];
     const lines: string[] = [];
+    let error = "";
     const print = (text: string) => void lines.push(text);
     this.#commandStartMs = this.clock.now();
     const interrupt = new AbortController();
@@ -141,14 +144,15 @@ export class SimGround implements Ground {
     this.leader.hold = meanwhile;
     const program = await makeProgram(words, () => session);
     silence(program);
-    await program.parseAsync(words, { from: "user" }).catch((error: unknown) => {
-      print(errorMessage(error));
+    await program.parseAsync(words, { from: "user" }).catch((cause: unknown) => {
+      error = errorMessage(cause);
+      print(error);
       process.exitCode = 1;
     });
     timer.cancel();
     const exitCode = Number(process.exitCode ?? 0);
     [process.exitCode, process.env["CI"]] = [0, outer];
-    return { exitCode, output: lines.join("\n"), warnings };
+    return { exitCode, output: lines.join("\n"), warnings, error };
   }
 
   // Like Docker's client, it sends the spec back with empty objects.

@@ -7,6 +7,7 @@ import { tempFolder } from "../../support/folders.ts";
 import { drawAnswersScenario } from "./answers/scenario.ts";
 import { drawIncident } from "./incidents/scenario.ts";
 import { drawOutage } from "./outages/scenario.ts";
+import { drawParityScenario } from "./parity/scenario.ts";
 import { examples } from "./partial/examples.ts";
 import { drawPartialScenario } from "./partial/scenario.ts";
 import { drawRotations } from "./rotations/scenario.ts";
@@ -20,6 +21,7 @@ const { SimGround } = await import("./ground.ts");
 const { AnswersPlay } = await import("./answers/play.ts");
 const { IncidentPlay } = await import("./incidents/play.ts");
 const { OutagePlay } = await import("./outages/play.ts");
+const { compareClients } = await import("./parity/compare.ts");
 const { PartialPlay } = await import("./partial/play.ts");
 const { RotationsPlay } = await import("./rotations/play.ts");
 const { values } = parseArgs({
@@ -30,6 +32,7 @@ const { values } = parseArgs({
     answers: { type: "boolean" },
     incidents: { type: "boolean" },
     outages: { type: "boolean" },
+    parity: { type: "boolean" },
     partial: { type: "boolean" },
     rotations: { type: "boolean" },
     example: { type: "string" },
@@ -59,22 +62,34 @@ async function runSeed(seed: number): Promise<boolean> {
     return (await runOutage()) && hasPassed;
   }
   if (values.answers) return runScenario(title, drawAnswersScenario(seed, length), AnswersPlay);
+  if (values.parity)
+    return check(title, drawParityScenario(seed, length), (one) => compareClients(folder, one));
   if (values.partial) return runScenario(title, drawPartialScenario(seed, length), PartialPlay);
   if (values.rotations) return runScenario(title, drawRotations(seed, length), RotationsPlay);
   return runScenario(title, drawScenario(seed, length), Play);
 }
 
-async function runScenario<T extends Shrinkable>(
+function runScenario<T extends Shrinkable>(
   title: string,
   scenario: T,
   Player: new (ground: InstanceType<typeof SimGround>, scenario: T) => Pick<Play, keyof Play>,
 ): Promise<boolean> {
-  const run = async (variant: T) => {
+  return check(title, scenario, async (variant) => {
     const ground = new SimGround(folder);
     const play = new Player(ground, variant);
-    const failure = await ground.run(play);
-    const story = [JSON.stringify(variant.project), ...play.story, failure ?? ""].join("\n");
-    return { failure, story, events: play.events };
+    return { failure: await ground.run(play), story: play.story, events: play.events };
+  });
+}
+
+async function check<T extends Shrinkable>(
+  title: string,
+  scenario: T,
+  play: (variant: T) => Promise<Pick<Play, "story" | "events"> & { failure: string | undefined }>,
+): Promise<boolean> {
+  const run = async (variant: T) => {
+    const { failure, story, events } = await play(variant);
+    const lines = [JSON.stringify(variant.project), ...story, failure ?? ""];
+    return { failure, story: lines.join("\n"), events };
   };
   const { failure, story, events } = await run(scenario);
   for (const event of events) counts[event] = (counts[event] ?? 0) + 1;
