@@ -35,12 +35,12 @@ export function orderLines({ Services }: ReleaseJson): string[] {
   );
 }
 
-/** Where tasks would run. The dry run of services takes a stopped one for staying so, although the release starts it. */
+/** Where tasks would run. The dry run of services does not know that a release starts stopped ones, and retries jobs. */
 export function releasePlacementText(release: ReleaseJson, placed: DryRunResponseJson): string {
   return placed.Services.map((service) => {
-    const { WasStopped, Action = "keep" } =
-      release.Services.find(({ Name }) => Name === service.Name) ?? {};
-    return WasStopped && ["retry", "update"].includes(Action)
+    const { WasStopped, Action } = release.Services.find(({ Name }) => Name === service.Name) ?? {};
+    const starts = Action === "retry" || (WasStopped && Action === "update");
+    return starts && service.Tasks.length + service.Unplaced.length === 0
       ? `service ${service.Name}\n    its tasks are placed when it starts`
       : placementText({ ...placed, Services: [service] });
   }).join("\n");

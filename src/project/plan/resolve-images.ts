@@ -40,8 +40,8 @@ export interface BuiltStack {
 }
 
 /**
- * Returns a function that gives the resolve mode of a spec. A service's `pull_policy` overrides a requested "always".
- * Databases without a policy are "held". `present` is the deployed service.
+ * Returns a function that gives the resolve mode of a spec. A service's `pull_policy` overrides a requested "always",
+ * and "edited" for an image that has changed. Databases without a policy are "held". `present` is the deployed service.
  */
 export function imageChoices(stack: string, { up }: StackModel, requested: ResolveImage) {
   // `up` has the settings that only `skep deploy` applies.
@@ -50,7 +50,9 @@ export function imageChoices(stack: string, { up }: StackModel, requested: Resol
   );
   return (spec: ServiceSpecJson, present?: DeployedService): ResolveImage => {
     const service = byName.get(spec.Name);
-    if (requested !== "always") return requested;
+    if (requested !== "always" && requested !== "edited") return requested;
+    const isUnedited = present !== undefined && exportedImageOf(present.Spec) === imageOf(spec);
+    if (requested === "edited" && isUnedited) return requested;
     return (
       service?.resolveImage ?? (plannedDatabaseOf(spec, present).IsDatabase ? "held" : "always")
     );

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { runCommand } from "../../../src/base/command.ts";
 import { scriptImage } from "../../support/cluster/script-service.ts";
-import { serviceOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
+import { docker, serviceOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { ConsoleProcess } from "../../support/console/console-process.ts";
 import {
   changeImage,
@@ -234,17 +234,14 @@ describe("the console's stack editor", function () {
     const blog = new DeployProject(cluster.first, "blog", {
       "c.yaml": sleeper("web", "environment: { PASSWORD: before, MODE: a }"),
     });
-    const docker = (line: string) =>
-      runCommand("docker", ["-H", `unix://${cluster.first.socket}`, ...line.split(" ")], {
-        cwd: blog.folder,
-      });
-    await docker("stack deploy --detach=false -c c.yaml blog");
+    const run = (line: string) => docker(cluster.first, ...line.split(" "));
+    await run(`stack deploy --resolve-image never --detach=false -c ${blog.folder}/c.yaml blog`);
     await changeImage(page, "blog_web", otherImage.tag);
     await editStack(page, "blog");
     await see(page, "This file is generated from the running services");
     await preview(page, "no changes");
     await replace("MODE: a", "MODE: b");
-    await docker("service update -q --env-add PASSWORD=after blog_web");
+    await run("service update -q --no-resolve-image --env-add PASSWORD=after blog_web");
     await preview(page, "has changed since you opened");
     await press(page, "Load the current state");
     const earlier = page.getByRole("textbox", { name: "Your earlier text of compose.yaml" });
@@ -267,11 +264,16 @@ describe("the console's stack editor", function () {
   });
 
   it("keeps the file of a failed first deploy", async () => {
-    const failing = sleeper("web", "restart: always").replace('[sleep, "9999"]', '["false"]');
+    const failing = `services:
+  web:
+    image: ${scriptImage.tag}
+    command: ["false"]
+    deploy: { mode: replicated-job, restart_policy: { condition: none } }
+`;
     await draftStack(page, "fresh", failing);
     await preview(page, "+ service fresh_web");
     await startDeploy(page);
-    await page.getByRole("region", { name: "Changes" }).getByRole("alert").waitFor();
+    await see(page, "release 1 of stack fresh failed");
     await preview(page, "service fresh_web");
     await visit(page, "stacks/fresh");
     await page.reload();
@@ -279,7 +281,7 @@ describe("the console's stack editor", function () {
     await see(page, "which has not succeeded");
     assert.equal(await editor().inputValue(), failing);
     assert.equal(await page.getByText("project's folder").count(), 0);
-    await replace('["false"]', '[sleep, "9999"]');
+    await editor().fill(sleeper("web"));
     await preview(page, "service fresh_web");
     await deploy(page, "fresh");
     await cluster.converged("fresh_web", 1);

@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import type { ServiceJson, ServiceSpecJson } from "../../../src/api/wire/service.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import { resolveImages } from "../../../src/operations/plan/look-up-images.ts";
+import { imageChoices } from "../../../src/project/plan/resolve-images.ts";
+import type { StackModel } from "../../../src/project/schema/stack-model.ts";
 import { aSession } from "../../support/fakes/session.ts";
 
 function aSpec(name: string, image: string): ServiceSpecJson {
@@ -94,4 +96,17 @@ describe("images of a stack", () => {
       assert.equal(got?.TaskTemplate.ContainerSpec?.Image, want);
     });
   }
+});
+
+describe("an image in the console's editor", () => {
+  const model = { services: [], networks: {}, volumes: {}, secrets: {}, configs: {} } as StackModel;
+  for (const [named, running, want] of [
+    ["i:1", "i:1", "edited"],
+    ["i:1", "i:2", "always"],
+    ["postgres:16", "postgres:17", "held"],
+  ] as const)
+    it(`is chosen as "${want}" for ${named} while ${running} runs`, () => {
+      const present = { Spec: aSpec("a", running) } as ServiceJson;
+      assert.equal(imageChoices("s", model, "edited")(aSpec("a", named), present), want);
+    });
 });

@@ -49,15 +49,16 @@ export function StackEditor({ page, start }: Props) {
     update((old) => rebaseEdit(old, current));
     setLastPreview(undefined);
   };
-  // The edit continues from the files that its own deploy has stored, which a failed first deploy does too.
+  // The edit continues from the files that its own deploy has stored, which one that ends in an error may do too.
   const continueAfter = async (hasSucceeded: boolean): Promise<void> => {
     const current = await loadFiles().catch(() => undefined);
     const isOwn = current?.files.every((file) => hasSource(draft.sources, file));
+    const hadEdits = draft.sources.some((source) => !hasSource(edit.opened.files, source));
     const isEdited = (getDraft(page) ?? edit).draft !== draft;
     if (hasSucceeded && !isEdited) {
       saveDraft(page, undefined);
       if (current) setEdit(beginEdit(draft.name, current));
-    } else if (current && isOwn && (hasSucceeded || current.release === 0))
+    } else if (current && isOwn && (hasSucceeded || hadEdits))
       update((old) => ({ ...old, opened: current, draft: { ...old.draft, base: current.base } }));
   };
   const deploy = async (accept: string): Promise<void> => {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { ServiceJson } from "../../../../src/api/wire/service.ts";
 import type { StackValuesJson } from "../../../../src/api/wire/variables.ts";
+import { releasesOf } from "../../../../src/model/releases.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
 import { checkout, VariableStack } from "../../cli/env/variable-stack.ts";
 import { GuardedApi } from "./guarded-api.ts";
@@ -75,5 +76,22 @@ describe("the rights to variables", () => {
       Revision,
     });
     assert.match(answer.text(), /have changed since this command began/);
+  });
+
+  it("give the compose files only to a deployer, also those of a failed first deploy", async () => {
+    const assertReaders = async () => {
+      const read = async (user: string) =>
+        JSON.stringify(await api.allowed(user, `GET ${path}/values`));
+      assert.match(await read("ci"), /is \$PW/);
+      assert.doesNotMatch(await read("pr"), /is \$PW/);
+    };
+    await assertReaders();
+    const { memory } = shop.daemon;
+    const failure = { message: "it has failed", taskId: "", log: "" };
+    for (const release of releasesOf(shop.view, "shop")) {
+      await memory.store.update((tx) => tx.remove("release", release.id));
+      memory.seed("release", { ...release, state: "RELEASE_FAILED", failure });
+    }
+    await assertReaders();
   });
 });
