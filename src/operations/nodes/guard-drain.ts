@@ -26,7 +26,8 @@ export async function guardDrain(
     drainFindings(list?.Routes ?? [], Loss, flags),
   );
   await reviewFindings(session, findings ?? [], flags);
-  // A real drain reports these afterwards, with the leader's exact reason.
+  // A real drain reports these afterwards, with the leader's exact reason. The forecast assumes a dead host, so it
+  // cannot tell whether a task that waits for its volume would fit elsewhere.
   const unplaced = flags.dryRun ? forecast?.Nodes.flatMap(({ Loss }) => Loss.Unplaced) : [];
   for (const { Service, Cause, Remedy } of unplaced ?? []) {
     const text = `no other node can take the tasks of service ${Service}, so they stop or hold up the drain`;
