@@ -168,7 +168,7 @@ export class ConsoleClient implements Client {
       if (error instanceof Refusal) assertShown(error.failure.Findings?.map(textOf) ?? []);
       throw error;
     });
-    assertShown(this.#warnings.slice(count));
+    assertShown(this.#warnings.slice(count).filter((text) => !stuckVolume.test(text)));
   }
 
   async #post<T>(path: string, body: object): Promise<T> {
@@ -205,6 +205,8 @@ export class ConsoleClient implements Client {
 }
 
 const warningPrefix = "WARNING: ";
+/** The leader cannot forecast this, so the CLI and the console both say it only after the drain has begun. */
+const stuckVolume = /^volume \S+ is on node \S+ and must move, but no node can take it/;
 
 class Refusal extends Error {
   readonly failure: Failure;

@@ -1,5 +1,5 @@
 import { basename } from "node:path";
-import type { StackValuesJson } from "../../../../src/api/wire/variables.ts";
+import type { InputsJson, StackValuesJson } from "../../../../src/api/wire/variables.ts";
 import { byText } from "../../../../src/base/lists.ts";
 import type { SimLeader } from "../../data/manager.ts";
 import { stack } from "./project.ts";
@@ -36,7 +36,7 @@ export async function observeCluster(leader: SimLeader): Promise<unknown> {
       (await Promise.all(releases)).map((one) => [String(one.Number), { ...one, ...noCheckout }]),
     ),
     variables: await leader.get(`/stacks/${stack}/variables`),
-    values: withoutCheckout(await leader.get(`/stacks/${stack}/variables/values`)),
+    values: comparableValues(await leader.get(`/stacks/${stack}/variables/values`)),
     files: files.sort(byText),
     networks: byName([...view.all("network")].map(({ spec }) => [spec?.annotations?.name, spec])),
     nodes: byName([...view.all("node")].map(({ id, spec }) => [id, spec])),
@@ -58,14 +58,17 @@ export function normalise(leader: SimLeader, text: string): string {
     .replace(timePattern, "TIME");
 }
 
-// The revision is a digest of ids. Of the inputs, the paths and owners describe the checkout.
-function withoutCheckout({ Revision: _, Inputs, ...values }: StackValuesJson): object {
-  if (Inputs === undefined) return values;
-  const Files = Inputs.Files.filter(({ Kind, Text }) => Kind !== "unedited" && Text !== "").map(
+// The revision is a digest of ids.
+function comparableValues({ Revision: _, Inputs, FailedInputs, ...rest }: StackValuesJson): object {
+  return { ...rest, Inputs: withoutCheckout(Inputs), FailedInputs: withoutCheckout(FailedInputs) };
+}
+
+function withoutCheckout(inputs: InputsJson | undefined): object | undefined {
+  if (inputs === undefined) return undefined;
+  const Files = inputs.Files.filter(({ Kind, Text }) => Kind !== "unedited" && Text !== "").map(
     ({ Kind, Path, Text }) => ({ Kind, Path: basename(Path), Text }),
   );
-  const Shell = { ...Inputs.Shell, PWD: undefined };
-  return { ...values, Inputs: { ...Inputs, Folder: undefined, Files, Shell } };
+  return { ...inputs, Folder: undefined, Files, Shell: { ...inputs.Shell, PWD: undefined } };
 }
 
 function byName(entries: readonly (readonly [string | undefined, unknown])[]): object {

@@ -27,6 +27,7 @@ function confirmRoutes(tx: Transaction): void {
     [...tx.all("service")].flatMap((service) => routeAssignment(tx, service, sites) ?? []),
   );
   const proxy = { ports: [80, 443], problems: [], routes: { digest, isApplied: true } };
-  for (const node of [...tx.all("node")])
-    tx.update("node", { ...node, description: { ...node.description, addresses, proxy } });
+  for (const { description, ...node } of [...tx.all("node")])
+    if (description)
+      tx.update("node", { ...node, description: { ...description, addresses, proxy } });
 }
