@@ -1,5 +1,6 @@
 import type { ServiceSpecJson } from "../../../../../src/api/wire/service.ts";
 import type { InputsJson } from "../../../../../src/api/wire/variables.ts";
+import { byText } from "../../../../../src/base/lists.ts";
 import { noInputs } from "../../../../../src/project/variables/changed-inputs.ts";
 import { withDrift } from "../../../../../src/project/variables/recorded/drift.ts";
 import { pendingVariables } from "../../../../../src/project/variables/recorded/pending.ts";
@@ -39,7 +40,7 @@ function pendingWith(changes: Partial<typeof deployed>, recorded = inputs): stri
   };
   const groups = [{ services: ["s_web"], inputs: recorded }] as const;
   const pending = pendingVariables(groups, inputs, context);
-  return [...withDrift(pending, groups, [spec], context).keys()].sort();
+  return [...withDrift(pending, groups, [spec], context).keys()].sort(byText);
 }
 
 table(
