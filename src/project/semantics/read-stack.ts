@@ -27,10 +27,6 @@ import { decodeUpProject, finishUpModel } from "./up-project.ts";
 
 /** Access to files. */
 export interface StackFiles extends Pick<Files, "envFiles"> {
-  /**
-   * Whether mounts such as ./data refer to local project files. Always the case for the purpose "up" (`skep deploy`).
-   */
-  readonly mountsPaths?: boolean;
   /** Returns the content of a file, or undefined when it does not exist. */
   readBytes(path: string): Buffer | undefined;
   /** If present, replaces `readBytes` for everything except secrets and configs. `use` is set for env files. */
@@ -99,7 +95,7 @@ function readOnce(
   const model: StackModel = {
     ...defined({ version, name, backup, onUndo }),
     ...(up && { isComposeMode: true, up }),
-    ...((up || files.mountsPaths) && { paths: readProjectPaths(tree, folder, sources, problems) }),
+    ...(up && { paths: readProjectPaths(tree, folder, sources, problems) }),
     services: inDeployOrder(project).map((service) => ({
       ...reader.service(service, project),
       ...defined({ build: buildOf(service, folder, variables) }),

@@ -69,7 +69,8 @@ function fileWith(key: string, value: string, beside: string): string {
 }
 
 function withFolders(model: StackModel): StackModel {
-  const paths = must(model.paths, "the paths");
+  const { paths } = model;
+  if (paths === undefined) return model;
   const memory = mountHistoryOf("s", paths, { running: [], earlier: [], volumes: [], secrets: [] });
   const disk: Disk = { typeOf: () => "missing", scan: () => emptyScan(), read: () => [] };
   return applyPlacements("s", model, planFolders("s", model, paths, memory, disk), () => undefined);
@@ -87,7 +88,7 @@ function specOf(text: string, purpose: Purpose): ServiceSpecJson {
     [{ file: "f.yml", text }],
     "/p",
     variable,
-    { readBytes, mountsPaths: true },
+    { readBytes },
     purpose,
     context,
   );
@@ -134,7 +135,9 @@ describe("a compose key", () => {
 
   for (const { effect, key, from, to, beside } of rows) {
     it(`${effect}: ${key} from ${from} to ${to}`, () => {
-      const purposes: Purpose[] = ofStacks.includes(key) ? ["up", "build"] : ["up"];
+      // `stack deploy` accepts x-skep-mounts, but sends no project files.
+      const isOfBoth = ofStacks.includes(key) && key !== "x-skep-mounts";
+      const purposes: Purpose[] = isOfBoth ? ["up", "build"] : ["up"];
       for (const purpose of purposes) {
         const before = specOf(fileWith(key, from, beside), purpose);
         const after = specOf(fileWith(key, to, beside), purpose);
