@@ -1,10 +1,10 @@
 import type { Command } from "commander";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { formatAge, shortId, truncated } from "../../client/text/units.ts";
+import { addExec } from "../exec/exec.ts";
+import { taskIdOf } from "../exec/service-exec.ts";
 import { addInspect } from "../output/inspect.ts";
 import { serviceInsteadOfContainer, withScopeFlags } from "../project/short-names.ts";
-import { addExec } from "../relay/exec.ts";
-import { taskIdOf } from "../relay/service-exec.ts";
 import { addLogsCommand } from "../service/logs-command.ts";
 import {
   collect,

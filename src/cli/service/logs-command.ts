@@ -2,13 +2,13 @@ import type { Command } from "commander";
 import { failedPrecondition, invalidArgument } from "../../base/errors.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
+import { taskIdOf } from "../exec/service-exec.ts";
 import { printLines } from "../logs/print-lines.ts";
 import { showStackLogs } from "../logs/stack-logs.ts";
 import { parseLogFilter, withLogFilterFlags } from "../output/log-filter.ts";
 import { copyLogs, type LogFlags } from "../output/logs.ts";
 import { type ProjectFlags, projectStack, withProjectFlags } from "../project/open-project.ts";
 import { serviceInsteadOfContainer } from "../project/short-names.ts";
-import { taskIdOf } from "../relay/service-exec.ts";
 import type { OpenSession, Session } from "../session.ts";
 import { findRemovedServiceLogs, showLogs } from "./logs.ts";
 

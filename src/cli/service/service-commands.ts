@@ -3,6 +3,9 @@ import type { ServiceJson } from "../../api/wire/service.ts";
 import { shortId } from "../../client/text/units.ts";
 import { removeServices } from "../../operations/services/write-service.ts";
 import { formatPort } from "../../project/values/ports.ts";
+import { addServiceForward } from "../exec/forward.ts";
+import { addServiceDebug } from "../exec/service-debug.ts";
+import { addServiceExec } from "../exec/service-exec.ts";
 import { withChangeGuardFlags } from "../input/guard-flags.ts";
 import { nextRunLines, nextRunText } from "../job/run-texts.ts";
 import { withLogFlags } from "../logs/print-lines.ts";
@@ -11,9 +14,6 @@ import { addInspect } from "../output/inspect.ts";
 import { prettyService } from "../output/pretty-service.ts";
 import { printTasks, type TaskListOptions } from "../output/tasks.ts";
 import { acceptShortNames } from "../project/short-names.ts";
-import { addServiceForward } from "../relay/forward.ts";
-import { addServiceDebug } from "../relay/service-debug.ts";
-import { addServiceExec } from "../relay/service-exec.ts";
 import {
   filterQuery,
   type ListingFlags,

@@ -13,12 +13,12 @@ import { invalid, parseChoice } from "../../project/values/values.ts";
 import { showingBuilds } from "../build/build-output.ts";
 import { withImageFlags } from "../deploy/deploy-command.ts";
 import { deployAndPrint } from "../deploy/run-deploy.ts";
+import { attachToRun, processRequestFields, throwNotStarted } from "../exec/attach-run.ts";
+import { checkExecOptions, type ExecOptions } from "../exec/exec.ts";
 import { withChangeGuardFlags } from "../input/guard-flags.ts";
 import { hasUnreadInput } from "../input/unread-input.ts";
 import { awaitStart } from "../job/follow-run.ts";
 import { openProject, type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
-import { attachToRun, processRequestFields, throwNotStarted } from "../relay/attach-run.ts";
-import { checkExecOptions, type ExecOptions } from "../relay/exec.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
 
 interface RunOptions extends ExecOptions, ProjectFlags {

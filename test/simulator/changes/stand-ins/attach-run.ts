@@ -1,4 +1,4 @@
-import * as real from "../../../../src/cli/relay/attach-run.ts";
+import * as real from "../../../../src/cli/exec/attach-run.ts";
 
 export const { processRequestFields } = real;
 
