@@ -277,7 +277,8 @@ volumes: { data: { driver_opts: { type: tmpfs, device: $PW } } }`,
       });
     for (const want of [
       `ci tls ${laptop.ip} POST /services/create shop_web done`,
-      `dana ssh ${laptop.ip} DELETE /secrets/ID blog_key done`,
+      `ci tls ${laptop.ip} DELETE /secrets/ID shop_key done`,
+      `dana ssh ${laptop.ip} DELETE /stacks/blog/objects - done`,
       `bob tls ${laptop.ip} POST /services/ID/update shop_web refused`,
       "uid=0 socket local GET /swarm - done",
     ])

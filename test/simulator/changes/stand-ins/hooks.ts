@@ -7,7 +7,7 @@ const standIns = {
   "/src/operations/pause.js": "../../data/stand-ins/pause.js",
   "/src/operations/build/send-build.js": "./builder.js",
   "/src/console/server/request-session.js": "./request-session.js",
-  "/src/cli/relay/attach-run.js": "./attach-run.js",
+  "/src/cli/exec/attach-run.js": "./attach-run.js",
   "/src/operations/project/git-commit.js": "./git.js",
   "/src/project/checkout/git-ignored.js": "./git.js",
 };
