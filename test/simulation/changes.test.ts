@@ -59,7 +59,7 @@ describe("the commands of a team in the simulator", function () {
           `${kind} with answers`,
           `${kind}: warned`,
         ]),
-        ...["deploy: failed", "drain: warned", "scale: warned", "image: warned"],
+        ...["deploy: failed", "drain: warned", "scale: failed", "image: warned"],
         ...["login:", "data:", "port:", "restore:"],
       ],
     );
