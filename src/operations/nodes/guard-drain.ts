@@ -5,7 +5,7 @@ import type { LossJson } from "../../api/wire/swarm-check.ts";
 import { fewNames } from "../../base/lists.ts";
 import type { ChangeGuardFlags } from "../guard/choose-action.ts";
 import { reviewFindings } from "../guard/review-findings.ts";
-import { type OperationSession, warning } from "../session.ts";
+import type { OperationSession } from "../session.ts";
 
 type DrainFlags = ChangeGuardFlags & { readonly stopBlocked?: boolean };
 
@@ -20,19 +20,10 @@ export async function guardDrain(
 ): Promise<void> {
   const { routes, swarm } = session.client;
   const list = await routes.list().catch(() => undefined);
-  if (!list?.Routes.length && !flags.dryRun) return;
+  if (!list?.Routes.length) return;
   const forecast = await swarm.check({ node: nodeId, brief: true }).catch(() => undefined);
-  const findings = forecast?.Nodes.flatMap(({ Loss }) =>
-    drainFindings(list?.Routes ?? [], Loss, flags),
-  );
+  const findings = forecast?.Nodes.flatMap(({ Loss }) => drainFindings(list.Routes, Loss, flags));
   await reviewFindings(session, findings ?? [], flags);
-  // A real drain reports these afterwards, with the leader's exact reason. The forecast assumes a dead host, so it
-  // cannot tell whether a task that waits for its volume would fit elsewhere.
-  const unplaced = flags.dryRun ? forecast?.Nodes.flatMap(({ Loss }) => Loss.Unplaced) : [];
-  for (const { Service, Cause, Remedy } of unplaced ?? []) {
-    const text = `no other node can take the tasks of service ${Service}, so they stop or hold up the drain`;
-    if (Cause === "no-node") session.emit(warning(Remedy ? `${text}; ${Remedy}` : text));
-  }
 }
 
 /** Finds routed services whose tasks all run on this node and cannot be rescheduled. */

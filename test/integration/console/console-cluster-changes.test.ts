@@ -47,7 +47,6 @@ describe("changes of nodes and services in the console", function () {
     await visit(page, "nodes/h2");
     await press("Drain");
     await dialog().getByText(finding).waitFor();
-    await dialog().getByText("no other node can take the tasks of service site").waitFor();
     await assertAccessible(page, "drain");
     assert.equal((await worker()).Spec.Availability, "active");
     await submit();

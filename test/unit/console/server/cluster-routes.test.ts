@@ -63,31 +63,6 @@ describe("the console's routes for nodes, services and volumes", () => {
     assert.equal(await availability(), "drain");
   });
 
-  it("forecast in a drain's preview the tasks that no other node can take", async () => {
-    const [node, service] = [
-      await client.nodes.inspect("spare"),
-      await client.services.inspect("web"),
-    ];
-    const Unplaced = [
-      { Service: service.Spec.Name, Cause: "no-node", Remedy: "add a node" },
-      { Service: "db", Cause: "volume", Remedy: "" },
-    ];
-    const { get } = ApiClient.prototype;
-    client.get = async <T>(...args: Parameters<typeof get>) =>
-      (args[0] === "/swarm/check"
-        ? { Nodes: [{ Loss: { Pauses: [], Images: [], Unplaced } }] }
-        : await get.apply(client, args)) as T;
-    const { signal } = new AbortController();
-    const call = { client, session: requestSession(client, signal), signal, body: { id: node.ID } };
-    const text =
-      "no other node can take the tasks of service web, so they stop or hold up the drain; add a node";
-    assert.deepEqual(await jsonRoutes["/console/node/drain"]?.(call), {
-      diff: "",
-      messages: [{ kind: "warning", text }],
-      questions: [],
-    });
-  });
-
   it("say that a node that is down is no manager yet, as the CLI does", async () => {
     const { texts } = await post("node/update", { id: "node2", role: "manager" });
     assert.match(texts.join("\n"), /^spare is down, so it has no vote/);
