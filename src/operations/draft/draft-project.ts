@@ -9,8 +9,8 @@ import { noContext } from "../../project/semantics/draft.ts";
 import { withUneditedTexts } from "../../project/undo-checks/console-edits.ts";
 import { finalizeInputs, noInputs } from "../../project/variables/changed-inputs.ts";
 import { checkEnvFile } from "../../project/variables/check-env-file.ts";
-import { applyCommand } from "../../project/variables/edit-stored.ts";
-import { dotenvsOf } from "../../project/variables/env-texts.ts";
+import { applyCommand, type EnvCommand } from "../../project/variables/edit-stored.ts";
+import { dotenvsOf, isDotenvFile, isEnvFile, linesIn } from "../../project/variables/env-texts.ts";
 import { shellPath } from "../../project/variables/fill/source-records.ts";
 import type { LoadedCheckout } from "../../project/variables/loaded-checkout.ts";
 import { withCopiesInStore } from "../../project/variables/migrations/recorded-copies.ts";
@@ -34,7 +34,7 @@ export function draftProject(draft: StackDraftJson, opened: StackFiles): Project
   const base = withStoredValues(stack, before?.Inputs ?? noInputs, before ?? noInputs);
   const folder = base.Folder || virtualFolder;
   const entered = enteredVariables(draft, base);
-  const values = before && entered ? applyCommand(before, entered, base.Files) : before;
+  const values = before && entered ? withEntered(before, entered, base) : before;
   const { Shell } = finalizeInputs(stack, base, Object.keys(entered?.file.Values ?? {}));
   // A redacted value is its placeholder, which `keepDeployed` keeps out of the release.
   const shell = new Map([
@@ -112,6 +112,24 @@ function enteredVariables({ variables }: StackDraftJson, { Files }: InputsJson) 
   const { text } = checkEnvFile(Buffer.from(variables), "Variables");
   const path = dotenvsOf(Files).at(-1)?.Path ?? ".env";
   return { kind: "import", file: importedFile("dotenv", path, text) } as const;
+}
+
+// A line of that file would change nothing if a service's env file or `skep env set` defines the variable.
+function withEntered(
+  before: StackValuesJson,
+  entered: Extract<EnvCommand, { kind: "import" }>,
+  { Files }: InputsJson,
+): StackValuesJson {
+  const others = [...Files.filter(isEnvFile), ...before.Imports.Files].filter(
+    (file) => !isDotenvFile(file),
+  );
+  const defined = new Set([
+    ...Object.keys(before.Stored),
+    ...others.flatMap(({ Text }) => [...linesIn(Text).keys()]),
+  ]);
+  const overriding = Object.entries(entered.file.Values).filter(([name]) => defined.has(name));
+  const imported = applyCommand(before, entered, Files);
+  return applyCommand(imported, { kind: "set", values: Object.fromEntries(overriding) }, Files);
 }
 
 function enteredLines(values: StackValuesJson["Stored"] = {}): string[] {

@@ -12,6 +12,7 @@ import { convertProjectMounts } from "../../../../src/operations/plan/place-fold
 import { loadProject } from "../../../../src/operations/project/load-project.ts";
 import { noInputs } from "../../../../src/project/variables/changed-inputs.ts";
 import { missingValues } from "../../../../src/project/variables/recorded/changed-variables.ts";
+import { importedFile } from "../../../../src/project/variables/stored-files.ts";
 import { aSession } from "../../../support/fakes/session.ts";
 import { composeFolder } from "../../../support/projects/compose-files.ts";
 
@@ -148,6 +149,26 @@ secrets:
   ] as const)
     it(`is refused if it ${name}`, () =>
       assert.rejects(load(text.replace(from, to), {}, values), want));
+
+  for (const Owner of ["git", "ann"])
+    it(`replaces and stores a variable of an env file that ${Owner} owns`, async () => {
+      const compose = web("env_file: app.env");
+      const Text = "API=old\nOTHER=1\n";
+      const Imports = {
+        Files: Owner === "git" ? [] : [importedFile("env", "app.env", Text)],
+        Marks: {},
+      };
+      const files = [
+        { Kind: "compose", Path: "/shop/compose.yaml", Text: compose, Owner: "" },
+        { Kind: "env", Path: "app.env", Text: Owner === "git" ? Text : "", Owner },
+      ];
+      const recorded = { ...noInputs, Folder: "/shop", Imports, Files: files };
+      const stored = { ...noValues, Release: 1, Imports, Inputs: recorded };
+      const { model, inputs } = await load(compose, { variables: "API=new\nTAG=2" }, stored);
+      assert.deepEqual(model.services[0]?.fields.environment, { API: "new", OTHER: "1" });
+      assert.deepEqual(inputs?.Stored, { API: "new" });
+      assert.deepEqual(inputs?.Changed, ["API"]);
+    });
 
   it("is refused if an entered variable changes a build", () =>
     assert.rejects(load(text, { variables: "VERSION=2" }, values), /the console cannot build/));
