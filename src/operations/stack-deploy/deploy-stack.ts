@@ -1,8 +1,9 @@
-import { ApiError } from "../../client/routes/api-error.ts";
+import { ApiError, hasReason } from "../../client/routes/api-error.ts";
 import { checkOrphans } from "../../project/plan/handovers.ts";
 import { releaseContent } from "../../project/plan/release-request.ts";
 import { parseDuration } from "../../project/values/values.ts";
 import { fetchOnUndoSetting } from "../guard/deployed-setting.ts";
+import { pause } from "../pause.ts";
 import { canFailPermanently } from "../plan/failed-jobs.ts";
 import { keptFileLines } from "../plan/kept-files.ts";
 import { readLogins } from "../plan/make-plan.ts";
@@ -23,6 +24,7 @@ import { type PlannedStack, undoneValues } from "./plan-files.ts";
 
 /** The leader gives up this much later than the client, and so only if the client is gone. */
 const leaderSlackMs = 60_000;
+const turnPollMs = 1_000;
 const releaseTimeoutMaxMs = 7 * 24 * 3600_000;
 
 export interface StackDeployOptions extends ReleaseOptions {
@@ -53,7 +55,7 @@ export async function deployStack(
     Unchanged,
     Warnings,
     KeptFiles,
-  } = await submit(session, planned, options);
+  } = await submitInTurn(session, planned, options);
   for (const text of Warnings) session.emit(warning(text));
   for (const line of [
     ...(Unchanged ? [] : objectLines(release)),
@@ -93,6 +95,25 @@ export async function deployStack(
       if (!quiet) session.emit(notice(`Waiting for job ${name}`));
       await waitForService(session, name, { quiet, untilMs });
     }
+  }
+}
+
+// The leader runs one release of a stack at a time.
+async function submitInTurn(
+  session: OperationSession<ReleaseEvent>,
+  planned: PlannedStack,
+  options: StackDeployOptions,
+) {
+  const untilMs = session.now() + waitTimeoutMsOf(options);
+  for (let isFirst = true; ; isFirst = false) {
+    try {
+      return await submit(session, planned, options);
+    } catch (error) {
+      if (!hasReason(error, "stack-busy") || session.now() > untilMs) throw error;
+    }
+    if (isFirst)
+      session.emit(notice(`Waiting for a deploy of other services of stack ${planned.stack}`));
+    await pause(session.interrupted, turnPollMs);
   }
 }
 

@@ -76,6 +76,8 @@ export type ErrorReason =
   | "no-backup"
   | "out-of-date"
   | "stack-changed"
+  /** A `stack deploy` of other services is in progress, so the same request succeeds later. */
+  | "stack-busy"
   | "in-use"
   /** Only a task that is stopping still has the volume, so the same request succeeds later. */
   | "task-stopping"

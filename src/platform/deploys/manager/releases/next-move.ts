@@ -15,7 +15,7 @@ import {
 } from "./evaluate-step.ts";
 import { stoppedEarly } from "./handovers.ts";
 import { heldUntilMs } from "./step-runs.ts";
-import { closedGateOf } from "./transient-gates.ts";
+import { closedGateOf, isChangedMeanwhile } from "./transient-gates.ts";
 import { upgradeDecidedAtMs } from "./undone-images.ts";
 
 /** How long an undo waits for the failed task's log to be read, in case its node does not respond. */
@@ -126,7 +126,12 @@ function nextTransientMove(release: Release, view: StoreView, nowMs: number): Mo
   if (verdict?.kind === "failed") return { ...verdict, kind: "fail" };
   if (verdict?.kind === "working") return { kind: "wait", untilMs: verdict.untilMs };
   const step = release.steps.find(isPending);
-  return step ? { kind: "begin", steps: batchStartingAt(release, step) } : { kind: "end" };
+  if (step === undefined) return { kind: "end" };
+  const steps = batchStartingAt(release, step);
+  const changed = steps.find((next) => isChangedMeanwhile(release, next, view));
+  if (changed === undefined) return { kind: "begin", steps };
+  const message = `service ${changed.name} was changed while this deploy waited, and is left as it is; to overwrite that change, deploy again`;
+  return { kind: "fail", message, taskId: "" };
 }
 
 // Batches consecutive steps with the same action and dependencies, because every move re-evaluates all started steps.

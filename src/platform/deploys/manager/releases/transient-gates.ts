@@ -1,6 +1,10 @@
 import type { Release } from "../../../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../../../gen/skep/ReleaseStep.ts";
+import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import type { StepDependency } from "../../../../gen/skep/StepDependency.ts";
+import { policyTextOf } from "../../../../model/autoscale.ts";
+import { currentRevisionOf } from "../../../../model/specs/revisions.ts";
+import { sameRevision } from "../../../../model/specs/same-specs.ts";
 import { timestampMs } from "../../../../model/time.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { evaluateDependency, isPending, serviceOfStep, type Verdict } from "./evaluate-step.ts";
@@ -36,6 +40,22 @@ export function closedGateOf(
   return undefined;
 }
 
+/** Whether a user has updated or scaled the step's service since the release was planned. The step would undo that. */
+export function isChangedMeanwhile({ meta }: Release, step: ReleaseStep, view: StoreView): boolean {
+  const service = serviceOfStep(view, step);
+  const { before } = step;
+  if (!service || !before || !step.spec) return false;
+  const { author, createdAt } = currentRevisionOf(service);
+  const isRevised =
+    author !== "" &&
+    timestampMs(createdAt) > timestampMs(meta?.createdAt) &&
+    !sameRevision(withoutFileVersions(before), withoutFileVersions(service.spec));
+  const isScaled =
+    policyTextOf(service.spec) === undefined &&
+    before.replicated?.replicas !== service.spec?.replicated?.replicas;
+  return isRevised || isScaled;
+}
+
 function evaluateGate(
   { steps, meta, timeoutMs }: Release,
   { service: name, condition }: StepDependency,
@@ -48,5 +68,17 @@ function evaluateGate(
   if (step.action === "STEP_RECORD") return { kind: "done" };
   const sinceMs = timestampMs(step.begunAt ?? meta?.createdAt);
   const wasWritten = step.begunAt !== null;
-  return evaluateDependency(view, service, condition, { sinceMs, timeoutMs, nowMs, wasWritten });
+  const wait = { sinceMs, timeoutMs, nowMs, wasWritten };
+  const verdict = evaluateDependency(view, service, condition, wait);
+  const isStopped = verdict.kind === "working" && service.stopped;
+  return isStopped ? { kind: "failed", message: "it was stopped", taskId: "" } : verdict;
+}
+
+// A rotated secret does not count, because the step's write keeps the new version.
+function withoutFileVersions(spec: ServiceSpec | null): ServiceSpec | null {
+  const container = spec?.task?.container;
+  if (!spec?.task || !container) return spec;
+  const secrets = container.secrets.map((secret) => ({ ...secret, secretId: "" }));
+  const configs = container.configs.map((config) => ({ ...config, configId: "" }));
+  return { ...spec, task: { ...spec.task, container: { ...container, secrets, configs } } };
 }

@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { must } from "../../../../../../src/base/assert.ts";
 import type { CreateReleaseRequestInput } from "../../../../../../src/gen/skep/CreateReleaseRequest.ts";
 import type { ReleaseStepInput } from "../../../../../../src/gen/skep/ReleaseStep.ts";
+import type { ServiceSpec, ServiceSpecInput } from "../../../../../../src/gen/skep/ServiceSpec.ts";
+import { withStopped } from "../../../../../../src/model/stopped-service.ts";
 import { releaseProblems } from "../../../../../../src/platform/problems/manager/detection/release-problems.ts";
 import { named, ReleaseCluster, step } from "./release-cluster.ts";
 
@@ -32,6 +34,12 @@ describe("a transient release", () => {
   async function read(number: number) {
     const { releases, progress } = await cluster.control.listReleases({ stack: "shop", number });
     return { ...must(releases[0], "the release"), progress };
+  }
+
+  async function update(name: string, change: (spec: ServiceSpec) => ServiceSpecInput) {
+    const { id, meta, spec } = must(cluster.view.byName("service", `shop_${name}`), name);
+    const request = { serviceId: id, version: meta?.version ?? null, author: "bob" };
+    await cluster.control.updateService({ ...request, spec: change(must(spec, "the spec")) });
   }
 
   it("succeeds once its services are written, and leaves nothing in the history", async () => {
@@ -82,6 +90,45 @@ describe("a transient release", () => {
       if (isTransient) assert.match((await read(1)).failure?.message ?? "", /ann has taken over/);
       assert.equal(number, isTransient ? 2 : 1);
     });
+
+  it("lets a transient release of other services wait", async () => {
+    const web = step("web", "web:1", {}, { db: "service_healthy" });
+    await deploy([step("db", "hangs:1"), web]);
+    await assert.rejects(deploy([step("tool", "tool:1")]), /ann is deploying other services/);
+    await deploy([step("db", "db:2")]);
+    assert.match((await read(1)).failure?.message ?? "", /before shop_web could be deployed$/);
+  });
+
+  const changes: Record<string, (spec: ServiceSpec) => ServiceSpecInput> = {
+    updated: (spec) => ({ ...spec, task: { container: { image: "web:hotfix" } } }),
+    scaled: (spec) => ({ ...spec, replicated: { replicas: 2 } }),
+  };
+  for (const [name, change] of Object.entries(changes))
+    it(`leaves a service that somebody has ${name} while it waited`, async () => {
+      await deploy([step("db", "db:1"), step("web", "web:1")]);
+      const web = step("web", "web:2", {}, { db: "service_healthy" });
+      const number = await deploy([step("db", "hangs:2"), web]);
+      await update("web", change);
+      await update("db", (spec) => ({ ...spec, task: { container: { image: "db:3" } } }));
+      await cluster.run(30);
+      assert.match(
+        (await read(number)).failure?.message ?? "",
+        /^service shop_web was changed while/,
+      );
+      assert.ok(!cluster.started.includes("web:2"));
+    });
+
+  it("fails when the dependency that it waits for is stopped", async () => {
+    const number = await deploy([
+      step("db", "hangs:1"),
+      step("web", "web:1", {}, { db: "service_healthy" }),
+    ]);
+    await cluster.memory.store.update((tx) =>
+      tx.update("service", withStopped(must(tx.byName("service", "shop_db"), "db"), true, 0)),
+    );
+    await cluster.run(5);
+    assert.match((await read(number)).failure?.message ?? "", /waits for shop_db: it was stopped/);
+  });
 
   it("is continued by a new leader", async () => {
     cluster.killLeaderAfter(2);
