@@ -38,7 +38,7 @@ describe("a transient release", () => {
 
   async function update(name: string, change: (spec: ServiceSpec) => ServiceSpecInput) {
     const { id, meta, spec } = must(cluster.view.byName("service", `shop_${name}`), name);
-    const request = { serviceId: id, version: meta?.version ?? null, author: "bob" };
+    const request = { serviceId: id, version: meta?.version ?? null, byHand: { user: "bob" } };
     await cluster.control.updateService({ ...request, spec: change(must(spec, "the spec")) });
   }
 
