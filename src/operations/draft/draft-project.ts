@@ -33,9 +33,13 @@ export function draftProject(draft: StackDraftJson, opened: StackFiles): Project
   const before = current && withCopiesInStore(current);
   const base = withStoredValues(stack, before?.Inputs ?? noInputs, before ?? noInputs);
   const folder = base.Folder || virtualFolder;
-  const entered = enteredVariables(draft, base);
-  const values = before && entered ? withEntered(before, entered, base) : before;
-  const { Shell } = finalizeInputs(stack, base, Object.keys(entered?.file.Values ?? {}));
+  const { ".env": attachedDotenv = "", ...otherFiles } = draft.files;
+  const dotenv = importOf(Buffer.from(attachedDotenv, "base64"), ".env", base);
+  const typed = importOf(Buffer.from(draft.variables), "Variables", base);
+  const imported = before && dotenv ? applyCommand(before, dotenv, base.Files) : before;
+  const values = imported && typed ? withTyped(imported, typed, base) : imported;
+  const entered = { ...dotenv?.file.Values, ...typed?.file.Values };
+  const { Shell } = finalizeInputs(stack, base, Object.keys(entered));
   // A redacted value is its placeholder, which `keepDeployed` keeps out of the release.
   const shell = new Map([
     ...Object.entries(Shell).map(([name, value]) => [name, String(value)] as const),
@@ -47,7 +51,7 @@ export function draftProject(draft: StackDraftJson, opened: StackFiles): Project
   const sources = openedFiles.flatMap(({ Kind, Path, Text }) =>
     Kind === "compose" ? { file: Path, text: texts.get(Path) ?? Text } : [],
   );
-  const attached = attachmentReader(draft, folder);
+  const attached = attachmentReader(otherFiles, folder);
   const recordedFiles = filesOfObjects(stack, base);
   const envFiles = [{ file: join(folder, ".env"), text: "" }];
   const checkout: Checkout = {
@@ -98,7 +102,7 @@ export function draftProject(draft: StackDraftJson, opened: StackFiles): Project
     draft: {
       checkout,
       disk: diskOf(attached),
-      variables: { current, values, lines: enteredLines(entered?.file.Values) },
+      variables: { current, values, lines: enteredLines(entered) },
       profiles: base.Profiles,
       keepsAnyFile: !hasComposeFiles(base),
       complete,
@@ -107,15 +111,16 @@ export function draftProject(draft: StackDraftJson, opened: StackFiles): Project
 }
 
 // They go into the env file with the highest precedence, as `skep env import` of that file would put them.
-function enteredVariables({ variables }: StackDraftJson, { Files }: InputsJson) {
-  if (variables.trim() === "") return undefined;
-  const { text } = checkEnvFile(Buffer.from(variables), "Variables");
+function importOf(bytes: Buffer, name: string, { Files }: InputsJson) {
+  if (String(bytes).trim() === "") return undefined;
+  const { text } = checkEnvFile(bytes, name);
   const path = dotenvsOf(Files).at(-1)?.Path ?? ".env";
   return { kind: "import", file: importedFile("dotenv", path, text) } as const;
 }
 
-// A line of that file would change nothing if a service's env file or `skep env set` defines the variable.
-function withEntered(
+// A typed value must take effect, but as a line of that file it would not if
+// a service's env file or `skep env set` defines the variable.
+function withTyped(
   before: StackValuesJson,
   entered: Extract<EnvCommand, { kind: "import" }>,
   { Files }: InputsJson,
@@ -132,7 +137,7 @@ function withEntered(
   return applyCommand(imported, { kind: "set", values: Object.fromEntries(overriding) }, Files);
 }
 
-function enteredLines(values: StackValuesJson["Stored"] = {}): string[] {
+function enteredLines(values: StackValuesJson["Stored"]): string[] {
   const names = Object.keys(values).join(", ");
   return names === "" ? [] : [`The values of ${names} are stored if the deploy succeeds`];
 }
@@ -145,7 +150,7 @@ function filesOfObjects(stack: string, base: InputsJson): Set<string | undefined
 }
 
 // Browsers expose only a file's base name, so attachments are looked up by that.
-function attachmentReader({ files }: StackDraftJson, folder: string): Checkout["readBytes"] {
+function attachmentReader(files: StackDraftJson["files"], folder: string): Checkout["readBytes"] {
   const contents = new Map(Object.entries(files));
   const paths = new Map<string, string>();
   return (path) => {

@@ -16,10 +16,7 @@ export function DraftOptions({ draft, edit }: Props) {
   const { error, run } = useAction();
   const attach = async (chosen: readonly File[]): Promise<void> => {
     const files = { ...draft.files };
-    for (const file of chosen) {
-      if (file.name === ".env") edit({ variables: await readUploadedText(file) });
-      else files[file.name] = await base64Of(file);
-    }
+    for (const file of chosen) files[file.name] = await base64Of(file);
     edit({ files });
   };
   const detach = (name: string): void => {

@@ -168,6 +168,13 @@ secrets:
       assert.deepEqual(model.services[0]?.fields.environment, { API: "new", OTHER: "1" });
       assert.deepEqual(inputs?.Stored, { API: "new" });
       assert.deepEqual(inputs?.Changed, ["API"]);
+      const withDotenv = await load(compose, { files: { ".env": btoa("API=dev") } }, stored);
+      assert.deepEqual(withDotenv.model.services[0]?.fields.environment, {
+        API: "old",
+        OTHER: "1",
+      });
+      const dotenv = withDotenv.inputs?.NextImports?.Files.find(({ Path }) => Path === ".env");
+      assert.deepEqual(dotenv?.Values, { API: "dev" });
     });
 
   it("is refused if an entered variable changes a build", () =>
