@@ -1,3 +1,4 @@
+import type { ReleaseRequestJson } from "../../api/wire/release.ts";
 import { ApiError, hasReason } from "../../client/routes/api-error.ts";
 import { checkOrphans } from "../../project/plan/handovers.ts";
 import { releaseContent } from "../../project/plan/release-request.ts";
@@ -17,6 +18,7 @@ import {
 } from "../releases/submit.ts";
 import { notice, type OperationSession, warning } from "../session.ts";
 import { withDelegatedLogins } from "../stacks/delegate-logins.ts";
+import { createRelease, listReleases } from "../stacks/release-calls.ts";
 import { warnOfObsoleteTasks } from "../wait/unconfirmed-stops.ts";
 import { type WaitEnd, waitForService } from "../wait/wait.ts";
 import { followTransient, objectLines, stepLine } from "./follow-transient.ts";
@@ -131,12 +133,16 @@ async function submit(
     { model, images: new Map() },
     logins,
   );
-  const undone = await undoneValues(session, planned);
+  const request = { ...content, Transient: true, Prune: options.prune ? "all" : "none" } as const;
+  const [undone] = await Promise.all([
+    undoneValues(session, planned),
+    checkKeepsHistory(session, stack, request),
+  ]);
   const leaderTimeoutMs = Math.min(waitTimeoutMsOf(options) + leaderSlackMs, releaseTimeoutMaxMs);
   return await submitRelease(
     session,
     stack,
-    { ...content, Transient: true, Prune: options.prune ? "all" : "none" },
+    request,
     { ...options, accept, waitTimeout: `${Math.ceil(leaderTimeoutMs)}ms` },
     {
       guard: {
@@ -152,4 +158,21 @@ async function submit(
       error.message += "\nnothing was deployed";
     throw error;
   });
+}
+
+// The previous release makes an ordinary release, whose services the project's next `skep deploy` would remove.
+async function checkKeepsHistory(
+  session: OperationSession,
+  stack: string,
+  request: ReleaseRequestJson,
+): Promise<void> {
+  if (!(await listReleases(session, stack)).some(({ Files }) => Files.length > 0)) return;
+  // The deploy itself reports a refusal.
+  const planned = await createRelease(session, stack, request, { isDryRun: true }).catch(
+    () => undefined,
+  );
+  if (planned && !planned.Release.Transient && !planned.Unchanged)
+    throw new Error(
+      `stack ${stack} has releases of \`skep deploy\`, with which the managers of the previous release would mix this deploy; upgrade them first, or use \`docker stack deploy\``,
+    );
 }

@@ -19,7 +19,7 @@ import { aSession, silence } from "../../support/fakes/session.ts";
 import { tempFolder } from "../../support/folders.ts";
 import { composeFolder } from "../../support/projects/compose-files.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
-import { ReleaseCluster } from "../platform/deploys/manager/releases/release-cluster.ts";
+import { named, ReleaseCluster } from "../platform/deploys/manager/releases/release-cluster.ts";
 
 const compose = `
 services:
@@ -258,6 +258,23 @@ describe("the commands of skep stack", () => {
     assert.match(services, /^\w+\n\w+$/);
     assert.match(removed, /^Removing service old_db\n.*Removing network old_front$/s);
     assert.doesNotMatch(left, /old/);
+  });
+
+  it("does not let a leader of the previous release mix it with the releases of skep deploy", async () => {
+    const spec = { ...named("web", "mixed"), task: { container: { image: "web:1" } } };
+    await cluster.request({
+      stack: "mixed",
+      services: [{ spec }],
+      origin: { user: "ann", files: ["compose.yaml"] },
+    });
+    await cluster.run(30);
+    hasOldLeader = true;
+    const { text } = await run("stack deploy -c @a.yml mixed").finally(() => {
+      hasOldLeader = false;
+    });
+    assert.match(text, /stack mixed has releases of `skep deploy`.*upgrade them first/);
+    assert.equal(cluster.view.byName("service", "mixed_db"), undefined);
+    await run("stack rm mixed");
   });
 
   const stacks: { name: string; files: string[]; before?: string[] }[] = [

@@ -130,7 +130,7 @@ function nextTransientMove(release: Release, view: StoreView, nowMs: number): Mo
   const steps = batchStartingAt(release, step);
   const changed = steps.find((next) => isChangedMeanwhile(release, next, view));
   if (changed === undefined) return { kind: "begin", steps };
-  const message = `service ${changed.name} was changed while this deploy waited, and is left as it is; to overwrite that change, deploy again`;
+  const message = `service ${changed.name} was changed while this deploy waited, so it and those after it were not deployed; to overwrite that change, deploy again`;
   return { kind: "fail", message, taskId: "" };
 }
 

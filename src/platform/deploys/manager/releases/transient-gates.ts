@@ -40,11 +40,12 @@ export function closedGateOf(
   return undefined;
 }
 
-/** Whether a user has updated or scaled the step's service since the release was planned. The step would undo that. */
+/** Whether a user has updated, scaled or removed the step's service since the release was planned. The step would undo that. */
 export function isChangedMeanwhile({ meta }: Release, step: ReleaseStep, view: StoreView): boolean {
   const service = serviceOfStep(view, step);
   const { before } = step;
-  if (!service || !before || !step.spec) return false;
+  if (!before || !step.spec) return false;
+  if (!service) return true;
   const { author, createdAt } = currentRevisionOf(service);
   const isRevised =
     author !== "" &&

@@ -14,12 +14,12 @@ import { recordManualChange } from "./manual-changes.ts";
 
 /**
  * Ends the transient release that is in progress, because a later deploy takes over. One that enters the history
- * also deletes those that have ended, so that its numbers have no gaps. Throws FAILED_PRECONDITION if the later one is a
- * transient release of other services, which would leave the rest of the earlier one undeployed.
+ * also deletes those that have ended, so that its numbers have no gaps. Throws FAILED_PRECONDITION if the later one has
+ * only other services, which would leave the rest of the earlier one undeployed.
  */
 export function supersedeTransient(
   tx: Transaction,
-  { stack, isTransient, origin, services, prune }: CreateReleaseRequest,
+  { stack, isTransient, origin, services, prune, isRollback }: CreateReleaseRequest,
   context: MoveContext,
 ): void {
   for (const release of storedReleasesOf(tx, stack).filter((stored) => stored.isTransient)) {
@@ -27,7 +27,7 @@ export function supersedeTransient(
       const isRelated = release.steps.some((step) =>
         services.some(({ spec }) => specName(spec) === step.name),
       );
-      if (isTransient && prune !== "all" && !isRelated && !release.failure)
+      if (!isRollback && prune !== "all" && !isRelated && !release.failure)
         throw stackBusy(release);
       const pending = release.steps.filter(isPending).map(({ name }) => name);
       const rest = pending.length > 0 ? ` before ${fewNames(pending)} could be deployed` : "";

@@ -91,10 +91,14 @@ describe("a transient release", () => {
       assert.equal(number, isTransient ? 2 : 1);
     });
 
-  it("lets a transient release of other services wait", async () => {
+  it("is not cancelled by a release of other services", async () => {
     const web = step("web", "web:1", {}, { db: "service_healthy" });
     await deploy([step("db", "hangs:1"), web]);
-    await assert.rejects(deploy([step("tool", "tool:1")]), /ann is deploying other services/);
+    for (const isTransient of [true, false])
+      await assert.rejects(
+        deploy([step("tool", "tool:1")], { isTransient }),
+        /ann is deploying other services/,
+      );
     await deploy([step("db", "db:2")]);
     assert.match((await read(1)).failure?.message ?? "", /before shop_web could be deployed$/);
   });
@@ -117,6 +121,15 @@ describe("a transient release", () => {
       );
       assert.ok(!cluster.started.includes("web:2"));
     });
+
+  it("does not create a service again that somebody has removed while it waited", async () => {
+    await deploy([step("db", "db:1"), step("web", "web:1")]);
+    await deploy([step("db", "hangs:2"), step("web", "web:2", {}, { db: "service_healthy" })]);
+    await cluster.control.removeService({ ref: "shop_web" });
+    await update("db", (spec) => ({ ...spec, task: { container: { image: "db:3" } } }));
+    await cluster.run(30);
+    assert.deepEqual(cluster.services, ["db db:3 [db:3]"]);
+  });
 
   it("fails when the dependency that it waits for is stopped", async () => {
     const number = await deploy([
