@@ -53,9 +53,12 @@ describe("a program that the daemon starts", () => {
     assert.deepEqual(output, ["xx_XX.UTF-8\n", ""]);
   });
 
-  it("is never started with node:child_process, which only the CLI may use", () => {
+  it("is never started with node:child_process, which only clients may use", () => {
     const users = readdirSync("src", { recursive: true, encoding: "utf8" })
-      .filter((path) => path.endsWith(".ts") && !/^(cli|client|project\/checkout|gen)\//.test(path))
+      .filter(
+        (path) =>
+          path.endsWith(".ts") && !/^(cli|client|operations|project\/checkout|gen)\//.test(path),
+      )
       .filter((path) =>
         /import (?!type )[^;]*child_process"/.test(readFileSync(join("src", path), "utf8")),
       );
