@@ -70,7 +70,10 @@ export async function checkArchive(manager: TestDaemon): Promise<void> {
 export async function checkRestoreIsPlanned(manager: TestDaemon): Promise<void> {
   const outlook = async () => {
     const { stdout } = await manager.skep("status");
-    const text = /volume archive_rows is on node h2.*?(Skep will [^\n]*)/s.exec(stdout)?.[1];
+    // The outage of its service also names the volume, and the problems of other volumes may follow that.
+    const own =
+      /volume archive_rows is on node h2(?:(?!volume \S+ is on node).)*?(Skep will [^\n]*)/s;
+    const text = own.exec(stdout)?.[1];
     // The node is named once the scheduler's next pass has reserved it.
     return text?.startsWith("Skep will restore it,") ? undefined : text;
   };
