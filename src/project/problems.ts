@@ -119,18 +119,21 @@ export class Problems {
    * compose file is not a usage error.
    */
   check(): void {
-    const { errors } = this;
-    if (errors.length > 0) throw new ProblemsError(errors);
+    const { errors, warnings } = this;
+    if (errors.length > 0) throw new ProblemsError(errors, warnings);
   }
 }
 
 /** The errors of compose files, which an editor can show at their lines. */
 export class ProblemsError extends ClusterError {
   readonly problems: readonly Problem[];
+  /** They may explain an error, as a variable that is not set does. */
+  readonly warnings: readonly Problem[];
 
-  constructor(problems: readonly Problem[]) {
+  constructor(problems: readonly Problem[], warnings: readonly Problem[] = []) {
     super("FAILED_PRECONDITION", problems.map(problemLine).join("\n"));
     this.problems = problems;
+    this.warnings = warnings;
   }
 }
 

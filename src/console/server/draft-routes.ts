@@ -17,7 +17,7 @@ import { dryRun } from "../../operations/plan/dry-run.ts";
 import type { Project } from "../../operations/project/project.ts";
 import type { OperationSession } from "../../operations/session.ts";
 import { checkStackName } from "../../project/names.ts";
-import { ProblemsError, problemLine } from "../../project/problems.ts";
+import { ProblemsError, ProblemsError, problemLine, problemLine } from "../../project/problems.ts";
 import { textField } from "./fields.ts";
 import type { JsonCall, SocketCall } from "./route.ts";
 import { answersOf, previewOperation, streamingSession } from "./run-operation.ts";
@@ -71,7 +71,8 @@ export async function previewDraft(call: JsonCall): Promise<StackPreviewJson> {
   } catch (error) {
     const isOutdated = hasReason(error, "stack-changed");
     const texts = errorTexts(isOutdated ? outdatedDraft(draft.name) : error);
-    return { errors: texts.map(problem), warnings: [], notes: [], isOutdated };
+    const warnings = error instanceof ProblemsError ? error.warnings.map(problemLine) : [];
+    return { errors: texts.map(problem), warnings: warnings.map(problem), notes: [], isOutdated };
   }
 }
 
