@@ -17,7 +17,7 @@ import { dryRun } from "../../operations/plan/dry-run.ts";
 import type { Project } from "../../operations/project/project.ts";
 import type { OperationSession } from "../../operations/session.ts";
 import { checkStackName } from "../../project/names.ts";
-import { ProblemsError, ProblemsError, problemLine, problemLine } from "../../project/problems.ts";
+import { ProblemsError, problemLine } from "../../project/problems.ts";
 import { textField } from "./fields.ts";
 import type { JsonCall, SocketCall } from "./route.ts";
 import { answersOf, previewOperation, streamingSession } from "./run-operation.ts";
