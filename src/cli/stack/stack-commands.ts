@@ -14,6 +14,8 @@ import { configOf, configText } from "../../project/export/print-config.ts";
 import { changesOfPlan } from "../../project/plan/object-changes.ts";
 import { hasChanges } from "../../project/plan/plan-stack.ts";
 import { diffText, placementText } from "../../project/plan/print-diff.ts";
+import { resolveChoices } from "../../project/plan/resolve-images.ts";
+import { parseChoice } from "../../project/values/values.ts";
 import { showingBuilds } from "../build/build-output.ts";
 import {
   withBuildFlags,
@@ -224,6 +226,7 @@ function withPlanFlags(command: Command): Command {
 
 async function deploy(session: DiffSession, name: string, flags: DeployFlags): Promise<void> {
   waitTimeoutMsOf(flags);
+  parseChoice("--resolve-image", flags.resolveImage, resolveChoices);
   if (flags.dryRun) return await preview(session, name, flags);
   const planned = await planFiles(
     showingBuilds(session),

@@ -171,7 +171,7 @@ describe("the exit code of skep", () => {
       exitCode: 125,
       want: /"\/does\/not\/b" for <file>: .*read/,
     },
-    { line: "node rm self", exitCode: 1, want: /node nodeabc/ },
+    { line: "node rm self", exitCode: 1, want: /node host1 is not down/ },
     {
       line: "secret create s /tmp",
       exitCode: 125,

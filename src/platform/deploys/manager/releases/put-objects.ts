@@ -1,6 +1,6 @@
 import { hasOwnEncryption } from "../../../../api/syntax/network-settings.ts";
 import { buildFilesName } from "../../../../api/syntax/project-files/path-names.ts";
-import { failedPrecondition } from "../../../../base/errors.ts";
+import { failedPrecondition, invalidArgument } from "../../../../base/errors.ts";
 import type { Network } from "../../../../gen/skep/Network.ts";
 import type { NetworkSpec } from "../../../../gen/skep/NetworkSpec.ts";
 import type { ReleaseFile } from "../../../../gen/skep/ReleaseFile.ts";
@@ -25,7 +25,7 @@ import type { Writes } from "./writes.ts";
 
 export interface PutContext {
   readonly stack: string;
-  /** As with Docker, a secret or config of the same name is taken over from its owner. */
+  /** As with Docker, a secret or config of the same name and content is taken over from its owner. */
   readonly adoptsFiles?: boolean;
   readonly writes: Writes;
   readonly nowMs: number;
@@ -166,6 +166,13 @@ function putFile(tx: Transaction, file: FileContent, context: PutContext): Relea
   const { stack, nowMs, idOf } = context;
   const current = tx.byName(table, name);
   if (!context.adoptsFiles) checkOwner(stack, table, current?.spec);
+  else if (current?.spec && stackOfSpec(current.spec) !== stack && "spec" in file) {
+    // Two stacks can pick the same name by accident.
+    if (Buffer.compare(current.spec.data, file.spec.data) !== 0)
+      throw invalidArgument(
+        `${table} ${name} does not belong to stack ${stack}, and has other data; to change that, run "skep ${table} update ${name} FILE"`,
+      );
+  }
   const result = (id: string, outcome: string): ReleaseFile => {
     const beforeId = outcome === "changed" ? (current?.id ?? "") : "";
     return { table, name, id, outcome, beforeId };
