@@ -6,7 +6,7 @@ import type { Logger } from "../base/log.ts";
 import type { StoredImage } from "../image/image-index.ts";
 import { isSpare } from "../image/spare-images.ts";
 import type { Builder } from "../model/images/build-request.ts";
-import { dropLeftOverTags, settleFreshBuilds } from "./deploy-tags.ts";
+import { dropLeftOverTags, releasedBuilds } from "./deploy-tags.ts";
 import type { EndedTasks } from "./ended-tasks.ts";
 import {
   type CollectorOptions,
@@ -46,7 +46,7 @@ export class Collector {
   readonly #deps: CollectorDeps;
   readonly #mutex = new KeyedMutex();
   readonly #sweepMs: number;
-  #timer: Timer | undefined;
+  readonly #timers = new Map<() => Promise<void>, Timer>();
   #isStopped = false;
   #sweepAtMs: number;
   #retryAtMs = 0;
@@ -59,23 +59,36 @@ export class Collector {
   }
 
   start(): void {
+    const { clock } = this.#deps;
+    this.#repeat(clock, () => this.check());
+    // A release may be short-lived, so neither a busy processor nor a slow removal delays the look for it.
+    this.#repeat({ monotonic: () => clock.monotonic() }, () => this.settleFreshBuilds());
+  }
+
+  #repeat(pace: Parameters<typeof pollDelayMs>[0], work: () => Promise<void>): void {
     if (this.#isStopped) return;
-    this.#timer = this.#deps.clock.setTimer(
-      pollDelayMs(this.#deps.clock, checkEveryMs),
-      () => void this.check().then(() => this.start()),
-    );
+    const run = () => void work().then(() => this.#repeat(pace, work));
+    this.#timers.set(work, this.#deps.clock.setTimer(pollDelayMs(pace, checkEveryMs), run));
   }
 
   /** Does not wait for a removal in progress. If the process exits first, the next daemon completes it. */
   stop(): void {
     this.#isStopped = true;
-    this.#timer?.cancel();
+    for (const timer of this.#timers.values()) timer.cancel();
+  }
+
+  /** Ends the protection of the fresh builds to which a release now refers. Never rejects. */
+  async settleFreshBuilds(): Promise<void> {
+    await this.#runLoggingErrors(async () => {
+      // A removal in progress may have asked the leader before the release was created.
+      for (const build of await releasedBuilds(this.#deps))
+        void this.#mutex.run("removal", async () => this.#deps.images.maintenance.fresh.end(build));
+    });
   }
 
   /** Runs one round of garbage collection. Never rejects. */
   async check(): Promise<void> {
     await this.#mutex.run("removal", async () => {
-      await this.#runLoggingErrors(() => settleFreshBuilds(this.#deps));
       await this.#runLoggingErrors(() => this.#freeSpace());
       await this.#runLoggingErrors(() => this.#discardEndedTasks());
       const nowMs = this.#deps.clock.monotonic();

@@ -1,20 +1,15 @@
+import type { FreshBuild } from "../image/fresh-builds.ts";
 import { leftOverTags } from "../image/spare-images.ts";
 import { findNeededInSwarm, type UnneededImagesDeps } from "./unneeded-images.ts";
 
-/**
- * A newly built image is protected from garbage collection until it is deployed. Ends that protection for builds that a
- * release now references. Throws UNAVAILABLE.
- */
-export async function settleFreshBuilds(deps: UnneededImagesDeps): Promise<void> {
-  const { fresh } = deps.images.maintenance;
-  const due = fresh.takeDue();
-  if (due.length === 0 || deps.sharing() === undefined) return;
+/** The fresh builds that are due for a check, and to which a release refers. Throws UNAVAILABLE. */
+export async function releasedBuilds(deps: UnneededImagesDeps): Promise<FreshBuild[]> {
+  const due = deps.images.maintenance.fresh.takeDue();
+  if (due.length === 0 || deps.sharing() === undefined) return [];
   const { ids, unusedTags } = await findNeededInSwarm(new Set(due.map(({ id }) => id)), deps);
-  for (const build of due) {
-    const isReleased =
-      ids.includes(build.id) && build.tags.some((tag) => !unusedTags.includes(tag));
-    if (isReleased) fresh.end(build);
-  }
+  return due.filter(
+    ({ id, tags }) => ids.includes(id) && tags.some((tag) => !unusedTags.includes(tag)),
+  );
 }
 
 /** Removes the tags of deleted stacks from images that have other tags too, and returns them. Throws UNAVAILABLE. */

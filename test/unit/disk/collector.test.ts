@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { must } from "../../../src/base/assert.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { markReleaseTags } from "../../../src/builder/deploys/deploy-builds.ts";
@@ -27,6 +28,8 @@ describe("the collector", () => {
     imagesMax: Infinity,
     isFull: false,
     hasLeader: true,
+    /** The removal of the old build cache takes until then. */
+    cachePruned: Promise.resolve(),
     needed: [] as string[],
     unusedTags: [] as string[],
     containers: [] as { id: string; image: string; imageId: string; isTask: boolean }[],
@@ -80,6 +83,7 @@ describe("the collector", () => {
       builder: {
         cacheUsage: async () => node.cache,
         async prune(filter = {}) {
+          await node.cachePruned;
           const { bytes, lastUsedMs } = node.cache;
           if (lastUsedMs > (filter.beforeMs ?? Infinity)) return 0;
           node.cache.bytes = 0;
@@ -100,6 +104,7 @@ describe("the collector", () => {
 
   async function leftAfter(hours: number, working: Collector) {
     clock.advance(hours * hourMs);
+    await working.settleFreshBuilds();
     await working.check();
     return stored();
   }
@@ -125,6 +130,27 @@ describe("the collector", () => {
     node.needed = [];
     assert.deepEqual(await leftAfter(0.1, working), ["never released"]);
     assert.deepEqual(await leftAfter(2, working), []);
+  });
+
+  it("lets the image of a stack go that came and went during a slow removal", async () => {
+    const working = collector("1s");
+    const pruned = Promise.withResolvers<void>();
+    node.cachePruned = pruned.promise;
+    const pass = async (seconds: number) => {
+      for (let at = 0; at < seconds; at += 1) {
+        clock.advance(1_000);
+        await setImmediate();
+      }
+    };
+    working.start();
+    await pass(4);
+    node.needed = [await deploy("pr", "a", "pr-web:latest")];
+    await pass(4);
+    node.needed = [];
+    pruned.resolve();
+    await leftAfter(0.1, working);
+    assert.deepEqual(await leftAfter(0.1, working), []);
+    working.stop();
   });
 
   it("takes only a removed stack's tags off an image that another has too", async () => {
