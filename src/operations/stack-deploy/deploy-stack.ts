@@ -1,5 +1,5 @@
 import type { ReleaseRequestJson } from "../../api/wire/release.ts";
-import { ApiError, hasReason } from "../../client/routes/api-error.ts";
+import { ApiError, hasReason, ignoring } from "../../client/routes/api-error.ts";
 import { checkOrphans } from "../../project/plan/handovers.ts";
 import { releaseContent } from "../../project/plan/release-request.ts";
 import { parseDuration } from "../../project/values/values.ts";
@@ -169,7 +169,7 @@ async function checkKeepsHistory(
   if (!(await listReleases(session, stack)).some(({ Files }) => Files.length > 0)) return;
   // The deploy itself reports a refusal.
   const planned = await createRelease(session, stack, request, { isDryRun: true }).catch(
-    () => undefined,
+    ignoring(400, 403, 409),
   );
   if (planned && !planned.Release.Transient && !planned.Unchanged)
     throw new Error(

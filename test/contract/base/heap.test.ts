@@ -90,7 +90,7 @@ describe("a process that adapts V8 to its load", () => {
     assert.equal(stderr, "");
     const [small, large] = JSON.parse(stdout) as [number, number];
     // V8 reports a little less than the 16 MiB that it has grown to.
-    assert.ok(small < 9 && large > 12, `${small} MB, then ${large} MB`);
+    assert.ok(small < 9 && large > 15, `${small} MB, then ${large} MB`);
   });
 
   it("fully optimizes the code that was already hot while it was quiet", () => {
