@@ -68,7 +68,10 @@ const serviceCases: readonly Case[] = [
     /publish 8081:80\/tcp: endpoint-mode dnsrr has no virtual IP/,
   ],
   ["-p 8081:80 -p 8081:81", /publish 8081\/tcp: this port is published twice/],
-  ["--update-order any", /--update-order .*: "any" is not one of stop-first, start-first/],
+  [
+    "--update-order any",
+    /--update-order \(deploy\.update_config\.order\): "any" is not one of stop-first, start-first/,
+  ],
   ["--update-failure-action panic", /--update-failure-action .*: "panic" is not one of/],
   ["--update-max-failure-ratio 2", /update-max-failure-ratio: give a number from 0 to 1/],
   ["--update-delay -1s", /--update-delay .*: -1s is negative/],

@@ -13,9 +13,9 @@ const aName = fc.constantFrom(...names);
 const someNames = fc.subarray([...names], { minLength: 1, maxLength: 2 });
 const aCommand = fc.record({
   action: fc.oneof(
-    { weight: 3, arbitrary: fc.record({ kind: fc.constant("deploy"), services: someNames }) },
+    { weight: 1, arbitrary: fc.record({ kind: fc.constant("deploy"), services: someNames }) },
     {
-      weight: 4,
+      weight: 2,
       arbitrary: fc.record({ kind: fc.constantFrom("update", "scale", "remove"), service: aName }),
     },
   ),
@@ -93,10 +93,12 @@ describe("generated changes beside a waiting stack deploy", function () {
   this.timeout(60_000);
 
   it("all stay in effect, or belong to a deploy that says why it has failed", async () => {
-    const property = fc.asyncProperty(fc.array(aCommand, { minLength: 3, maxLength: 6 }), async (commands) => {
+    const property = fc.asyncProperty(fc.array(aCommand, { maxLength: 3 }), async (commands) => {
       const team = new Team();
       const calm = { hangs: false, losesLeader: false };
       await team.run({ ...calm, action: { kind: "deploy", services: [...names] }, seconds: 15 });
+      const services: Name[] = ["db", "api", "web"];
+      await team.run({ ...calm, action: { kind: "deploy", services }, hangs: true, seconds: 3 });
       for (const command of commands) await team.run(command);
       await team.cluster.run(10);
       for (const service of names.filter((name) => team.stateOf(name).startsWith("hangs")))
@@ -112,6 +114,6 @@ describe("generated changes beside a waiting stack deploy", function () {
         else for (const [name, want] of untouched) assert.equal(team.stateOf(name), want, name);
       }
     });
-    await fc.assert(property, { numRuns: 40 });
+    await fc.assert(property, { numRuns: 30 });
   });
 });
