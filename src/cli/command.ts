@@ -7,12 +7,20 @@ import { parseBoolean } from "../project/values/values.ts";
  * flags.
  */
 export class CliCommand extends RedactingCommand {
+  #passesThrough = false;
+
   override createCommand(name?: string): CliCommand {
     return new CliCommand(name);
   }
 
+  override passThroughOptions(passesThrough = true): this {
+    this.#passesThrough = passesThrough;
+    return super.passThroughOptions(passesThrough);
+  }
+
   override parseOptions(argv: string[]): ReturnType<Command["parseOptions"]> {
-    return super.parseOptions(normalizeBooleanFlags(argv, flagNamesOf(this)));
+    const endAtArgument = this.#passesThrough || this.commands.length > 0;
+    return super.parseOptions(normalizeBooleanFlags(argv, { ...flagNamesOf(this), endAtArgument }));
   }
 }
 
@@ -22,18 +30,20 @@ export interface FlagNames {
   readonly boolean: ReadonlyMap<string, string>;
   /** Flags such as "--publish" and "-p", whose value is the next word. */
   readonly valued: ReadonlySet<string>;
+  /** The words from the first positional argument on belong to a container's command, or to a subcommand. */
+  readonly endAtArgument: boolean;
 }
 
 /**
  * Replaces `--x=true` and `-x=true` with `--x`, and `--x=false` with `--no-x` (or drops it if there is no such flag).
- * Stops at the first positional argument, because the rest may be a container's command. Throws INVALID_ARGUMENT for
- * non-boolean values.
+ * Throws INVALID_ARGUMENT for non-boolean values.
  */
 export function normalizeBooleanFlags(argv: readonly string[], flagNames: FlagNames): string[] {
   const words: string[] = [];
   for (let index = 0; index < argv.length; index += 1) {
     const word = argv[index] ?? "";
-    if (!word.startsWith("-") || word === "-" || word === "--") {
+    const isArgument = !word.startsWith("-") || word === "-";
+    if (word === "--" || (isArgument && flagNames.endAtArgument)) {
       return [...words, ...argv.slice(index)];
     }
     const [, flag = "", value = ""] = /^(--[a-z0-9-]+|-[a-zA-Z])=(.*)$/s.exec(word) ?? [];
@@ -54,7 +64,7 @@ export function normalizeBooleanFlags(argv: readonly string[], flagNames: FlagNa
   return words;
 }
 
-function flagNamesOf(command: Command): FlagNames {
+function flagNamesOf(command: Command): Omit<FlagNames, "endAtArgument"> {
   const boolean = new Map<string, string>();
   const valued = new Set<string>();
   // In commander, `required` and `optional` describe the flag's value, not the flag itself.

@@ -129,6 +129,7 @@ describe("boolean flags with a value", () => {
       ["--no-read-only", "--no-read-only"],
     ]),
     valued: new Set(["--env", "-e", "--name"]),
+    endAtArgument: true,
   };
   const cases: { name: string; given: string[]; want: string[] }[] = [
     { name: "true", given: ["--detach=true", "img"], want: ["--detach", "img"] },
@@ -148,4 +149,10 @@ describe("boolean flags with a value", () => {
       assert.deepEqual(normalizeBooleanFlags(given, switches), want);
     });
   }
+
+  it("reads them after an argument, if no container's command follows", () => {
+    const flagNames = { ...switches, endAtArgument: false };
+    const words = normalizeBooleanFlags(["shop", "-d=true", "--", "-d=true"], flagNames);
+    assert.deepEqual(words, ["shop", "--detach", "--", "-d=true"]);
+  });
 });

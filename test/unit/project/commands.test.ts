@@ -147,6 +147,7 @@ describe("the commands of skep stack", () => {
       line: "stack deploy -c @large.yml shop",
       want: /large\.yml is larger than 1 MiB, the limit for such a file/,
     },
+    { line: "stack deploy shop --detach=false", want: /no compose file is given/ },
     { line: "stack deploy shop", want: /no compose file is given/ },
     { line: "stack deploy -c @none.yml shop", want: /ENOENT/ },
     { line: "stack deploy -c @bad.yml shop", want: /bad\.yml:2:9: .*did you mean image\?/ },

@@ -97,7 +97,7 @@ describe("generated changes beside a waiting stack deploy", function () {
       const team = new Team();
       const calm = { hangs: false, losesLeader: false };
       await team.run({ ...calm, action: { kind: "deploy", services: [...names] }, seconds: 15 });
-      const services: Name[] = ["db", "api", "web"];
+      const services: Name[] = ["db", "web"];
       await team.run({ ...calm, action: { kind: "deploy", services }, hangs: true, seconds: 3 });
       for (const command of commands) await team.run(command);
       await team.cluster.run(10);
