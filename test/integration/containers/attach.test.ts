@@ -262,9 +262,9 @@ describe(`standalone containers on overlay networks, by the docker CLI${dockerNo
 
   it("does not remove a network with a container on it", async () => {
     await run(manager, "service rm web");
-    await refused(
-      manager,
-      "network rm net",
+    await refused(manager, "network rm net", /network \w{25} is in use by task \w{25}/);
+    assert.match(
+      (await manager.skep("network", "rm", "net")).stderr,
       /network net is in use by task \w+ \(a standalone container on node \S+\)/,
     );
     await run(manager, "rm -f mbox");
