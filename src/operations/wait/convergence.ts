@@ -3,7 +3,7 @@ import type { NodeJson } from "../../api/wire/node.ts";
 import { isSettled, pullNoteOf, taskReason, updateReason } from "../../api/wire/reasons.ts";
 import { hasSlots, isJob, type ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson, TaskStateJson } from "../../api/wire/task.ts";
-import { must } from "../../base/assert.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { truncated } from "../../client/text/units.ts";
 
 /** With more slots than this, they are not listed individually. */
@@ -49,13 +49,17 @@ export interface Convergence {
   readonly rollback: boolean;
 }
 
-/** The progress of a service that was read with its status. `tasks` are those with its current spec. */
+/** The progress of a service that was read with its status. `tasks` have its current spec. Throws FAILED_PRECONDITION. */
 export function convergenceOf(
   service: ServiceJson,
   tasks: readonly TaskJson[],
   nodes: readonly NodeJson[],
 ): Convergence {
-  const { Wanted: desired, Ready: running } = must(service.Standing, "the service's status");
+  if (service.Standing === undefined)
+    throw failedPrecondition(
+      `service ${service.Spec.Name} is written, but the daemon does not report its status; with a daemon that is not Skep's, add --detach`,
+    );
+  const { Wanted: desired, Ready: running } = service.Standing;
   const { tasks: currentTasks, bySlot, goal } = currentRunOf(service, tasks, nodes);
   // A failed task is replaced immediately, so the reason is found in an earlier task of the slot.
   const withErrors = currentTasks.filter((task) => task.Status.Err && !isPull(taskReason(task)));
