@@ -23,6 +23,7 @@ export const slowFiles = [
   "unit/cli/env",
   "unit/daemon/dockerd-options", // It is fast, but `make test` does not install dockerd.
   "unit/platform/deploys/manager/releases/leader-changes",
+  "unit/platform/deploys/manager/releases/transient-generated",
   "unit/raft/storage/level-log",
 ];
 

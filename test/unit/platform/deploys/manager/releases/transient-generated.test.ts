@@ -33,11 +33,17 @@ class Team {
   readonly accepted: { user: string; wants: Map<Name, string>; isDeploy: boolean }[] = [];
   /** By user, because the leader soon forgets them. */
   readonly releases = new Map<string, Release>();
+  /** By user, the number of commands that had begun when the release failed. */
+  readonly failedAfter = new Map<string, number>();
+  #begun = 0;
 
   constructor() {
     this.cluster.memory.store.subscribe(() => {
-      for (const release of this.cluster.view.all("release"))
-        this.releases.set(release.origin?.user ?? "", release);
+      for (const release of this.cluster.view.all("release")) {
+        const user = release.origin?.user ?? "";
+        this.releases.set(user, release);
+        if (release.failure) this.failedAfter.getOrInsert(user, this.#begun);
+      }
     });
   }
 
@@ -50,6 +56,7 @@ class Team {
 
   async run({ action, hangs, losesLeader, seconds }: Command): Promise<void> {
     const user = `user${this.accepted.length}`;
+    this.#begun = this.accepted.length + 1;
     const wants =
       action.kind === "deploy"
         ? await this.#deploy(user, action.services, hangs)
@@ -106,7 +113,7 @@ describe("generated changes beside a waiting stack deploy", function () {
       await team.cluster.run(40);
 
       for (const [at, { user, wants, isDeploy }] of team.accepted.entries()) {
-        const later = team.accepted.slice(at + 1);
+        const later = team.accepted.slice(at + 1, team.failedAfter.get(user));
         const untouched = [...wants].filter(([name]) => later.every((one) => !one.wants.has(name)));
         const release = isDeploy ? must(team.releases.get(user), "the release") : undefined;
         assert.ok(!release || !isReleaseInProgress(release), `the deploy of ${user} hangs`);
