@@ -2,7 +2,12 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { schema } from "../../src/gen/schema.ts";
-import { detachedRuns, type Feature, routeInheritance } from "../../src/model/features/features.ts";
+import {
+  alertReceivers,
+  detachedRuns,
+  type Feature,
+  routeInheritance,
+} from "../../src/model/features/features.ts";
 import { previousRelease, releases } from "../support/released/released-build.ts";
 import { type StoredFields, storedFieldsOf } from "../support/released/stored-fields.ts";
 import { releasedFolder } from "../support/testdata.ts";
@@ -28,6 +33,10 @@ const rules: Record<string, Rule> = {
   "TransferFailure.attempts": { ifLost: "each node is tried once more before a loss is accepted" },
   "AutomaticRestore.metadataLoss": { ifLost: "only the timeline and the node's log name the loss" },
   "ReplacedCopy.replacedBy": { ifLost: "the list of volumes does not say what set the copy aside" },
+  "Cluster.receivers": { feature: alertReceivers },
+  "Webhook.receiver": { feature: alertReceivers },
+  "Webhook.scope": { feature: alertReceivers },
+  "Webhook.severity": { feature: alertReceivers },
   "Service.hold": { ifLost: "the job of a restored swarm runs, as in that release" },
   "Webhook.isUrlHeld": { ifLost: "a restored swarm sends alerts, as in that release" },
   "Webhook.isHeartbeatHeld": { ifLost: "a restored swarm calls the URL, as in that release" },

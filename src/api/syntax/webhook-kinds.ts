@@ -23,3 +23,9 @@ export function requiredKindOf({
     /^events\.(eu\.)?pagerduty\.com$/.test(hostname) && pathname === "/v2/enqueue";
   return isEventsApi ? "pagerduty" : undefined;
 }
+
+/** The levels from which a receiver can get alerts, lowest first. */
+export const alertSeverities = ["warning", "critical", "outage"] as const;
+
+/** What users call the receiver that has no name. */
+export const defaultReceiver = "default";

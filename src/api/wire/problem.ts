@@ -72,8 +72,26 @@ export interface FailureJson {
   readonly LogError: string;
 }
 
-/** The body of POST /swarm/webhook. Absent fields keep their values. */
+/** What a receiver gets alerts for. */
+export interface AlertScopeJson {
+  /** A name may end in *. "*" alone leaves out previews. */
+  readonly Stacks: readonly string[];
+  /** The hosts, the swarm, and whatever is in no stack. */
+  readonly Hosts: boolean;
+}
+
+/** The response of GET /swarm/webhooks. */
+export interface WebhookListJson {
+  readonly Receivers: readonly WebhookJson[];
+  /** What alerts nobody, apart from previews. */
+  readonly Unwatched: AlertScopeJson;
+}
+
+/** The body of POST /swarm/webhook and /swarm/webhooks/{name}. Absent fields keep their values. */
 export interface WebhookSpecJson {
+  readonly Scope?: AlertScopeJson | undefined;
+  /** The lowest level that alerts: "warning", "critical" or "outage". */
+  readonly Severity?: string | undefined;
   readonly URL?: string | undefined;
   /** "slack", "mattermost", "discord", "teams", "ntfy", "google-chat" or "pagerduty" */
   readonly Kind?: string | undefined;
@@ -87,6 +105,10 @@ export interface WebhookSpecJson {
 
 /** The response of GET and POST /swarm/webhook, and to POST /swarm/webhook/test. */
 export interface WebhookJson {
+  /** 0.8.0 lacks these three. */
+  readonly Receiver?: string;
+  readonly Scope?: AlertScopeJson;
+  readonly Severity?: string;
   /** The URL's scheme, host and port. The rest is never returned. It is "" if there is only a heartbeat. */
   readonly Server: string;
   readonly HeartbeatServer?: string;

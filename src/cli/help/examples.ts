@@ -69,8 +69,9 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   "swarm webhook set": [
     "skep swarm webhook set - < webhook-url.txt",
     "skep swarm webhook set --kind ntfy --name shop https://push.example.com/alerts",
-    "skep swarm webhook set --after 5m",
+    "skep swarm webhook set -r on-call --stack shop --hosts --severity critical -",
   ],
+  "swarm webhook ls": ["skep swarm webhook ls"],
   "swarm webhook show": ["skep swarm webhook show"],
   "swarm webhook test": ["skep swarm webhook test"],
   "swarm webhook unset": ["skep swarm webhook unset"],

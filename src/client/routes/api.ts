@@ -130,6 +130,13 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     unset: this.at("/swarm/webhook").delete<void>,
     test: this.at("/swarm/webhook/test").post<problem.WebhookJson>,
   };
+  readonly receivers = {
+    list: this.at("/swarm/webhooks").get<problem.WebhookListJson>,
+    inspect: this.at("/swarm/webhooks/{name}").get<problem.WebhookJson>,
+    set: this.at("/swarm/webhooks/{name}").send<problem.WebhookJson, problem.WebhookSpecJson>,
+    unset: this.at("/swarm/webhooks/{name}").delete<void>,
+    test: this.at("/swarm/webhooks/{name}/test").post<problem.WebhookJson>,
+  };
   readonly repository = {
     inspect: this.at("/swarm/repository").get<repo.RepositoryJson>,
     set: this.at("/swarm/repository").send<

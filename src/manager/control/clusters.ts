@@ -69,6 +69,7 @@ export function withoutKeys(cluster: Cluster): Cluster {
     ...cluster,
     unlockKey: "",
     ...(cluster.webhook ? { webhook: null } : {}),
+    ...(cluster.receivers ? { receivers: null } : {}),
     ...(cluster.tunnelKeys ? { tunnelKeys: null } : {}),
     ...(cluster.repository ? { repository: { ...cluster.repository, nodePassword: "" } } : {}),
     ...(cluster.acme ? { acme: withoutAcmeKeys(cluster.acme) } : {}),

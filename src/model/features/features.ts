@@ -43,12 +43,18 @@ export const persistentFolders: Feature = {
   isNeededBy: ({ spec, kept }) => Boolean(kept?.volumes.length) && !hasComposeSemantics(spec),
 };
 
+export const alertReceivers: Feature = {
+  name: "alert-receivers",
+  title: "receivers for some stacks or severities",
+};
+
 /** The features that are newer than the previous release. After a release, their names move to the baseline. */
 export const features: readonly Feature[] = [
   routeInheritance,
   detachedRuns,
   fileSharing,
   persistentFolders,
+  alertReceivers,
 ];
 
 /** The names that this version reports, and accepts in stored data. */

@@ -43,6 +43,7 @@ import { userRoutes } from "./users.ts";
 import { variableRoutes } from "./variables.ts";
 import { volumeBackupRoutes } from "./volume-backups.ts";
 import { volumeRoutes } from "./volumes.ts";
+import { webhookRoutes } from "./webhooks.ts";
 
 /** Every route of the API. */
 export const allRoutes: readonly Route[] = [
@@ -79,6 +80,7 @@ export const allRoutes: readonly Route[] = [
   ...timeSeriesRoutes,
   ...timelineRoutes,
   ...problemRoutes,
+  ...webhookRoutes,
   ...networkRoutes,
   ...networkEndpointRoutes,
   ...secretAndConfigRoutes,

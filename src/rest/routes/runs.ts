@@ -5,7 +5,7 @@ import type { StartRunResponse } from "../../gen/skep/StartRunResponse.ts";
 import { nameOf } from "../../model/object-name.ts";
 import { isOpen, runsOf } from "../../model/runs/run-history.ts";
 import { timestampMs } from "../../model/time.ts";
-import { clusterCall, clusterErrorToHttp, HttpError, notFound } from "../http/http-error.ts";
+import { clusterCall, clusterErrorToHttp, notFound } from "../http/http-error.ts";
 import { created, empty, ok, type Reply, withWarnings } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import { param } from "../http/request.ts";
@@ -13,6 +13,7 @@ import { noFilters } from "../translate/cluster/list-filters.ts";
 import { runJson } from "../translate/services/run.ts";
 import { findingWarnings, guardOf, rethrowFindings } from "./guard.ts";
 import { describeManualEdit } from "./manual-edit.ts";
+import { explainOlderLeader } from "./older-leader.ts";
 import { untilChanged } from "./run-logs.ts";
 import { serviceLogsReply } from "./service-logs.ts";
 import { getService } from "./services.ts";
@@ -100,12 +101,4 @@ async function getRun(
   const run = service && nameOf(service) === ref && runsOf(service).find((each) => each.id === id);
   if (!run) throw missing;
   return { service, run };
-}
-
-function explainOlderLeader(error: unknown): never {
-  if (!isClusterError(error, "UNIMPLEMENTED")) throw error;
-  throw new HttpError(
-    409,
-    "the leader runs an earlier version of Skep; upgrade all managers first",
-  );
 }

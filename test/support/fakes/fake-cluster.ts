@@ -249,6 +249,13 @@ export class FakeCluster implements ClusterApi {
   readonly unsetWebhook = this.getWebhook;
   readonly resumeSwarm = async () => ({ jobs: [], alerts: false, heartbeat: false });
   readonly testWebhook = this.getWebhook;
+  readonly listWebhooks = async () => ({ webhooks: [], unwatched: null });
+  readonly queueDeploy = async () => ({
+    ahead: [],
+    release: 0,
+    releaseUser: "",
+    isTransient: false,
+  });
   readonly getForecast: ClusterApi["getForecast"] = async () => ({ nodes: [], expiries: [] });
   readonly checkHosts: ClusterApi["checkHosts"] = async () => ({ isComplete: true, hosts: [] });
   readonly checkDisks: ClusterApi["checkDisks"] = async () => ({ isComplete: true, reports: [] });

@@ -10,6 +10,7 @@ import { wordsOf } from "../../support/programs/command-steps.ts";
 const withoutFlag: Readonly<Record<string, readonly string[]>> = {
   "swarm address ls": ["--filter"], // It has 16 rows at most.
   "user ls": ["--filter"], // A team is small.
+  "swarm webhook ls": ["--filter"], // There are at most 20.
   // Users have only a few contexts.
   "context ls": ["--filter"],
 };
@@ -18,6 +19,7 @@ const nothingToShorten = [
   "env ls",
   "swarm address ls",
   "user ls",
+  "swarm webhook ls",
   ...["node ls", "secret ls", "config ls", "stack ls", "context ls", "volume ls", "route ls"],
 ];
 

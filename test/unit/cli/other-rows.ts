@@ -67,6 +67,7 @@ const logChoice: BadFlagTable = {
   "--tail": tail,
   "--grep": [bad("--grep", "x".repeat(501), "at most 500 characters")],
 };
+const receiver: BadFlagTable = { "--receiver": [bad("--receiver", "a/b", "a name such as")] };
 const input = [
   bad("--input", "/does/not/exist", file),
   bad("--input", "/tmp", "it is a directory"),
@@ -639,6 +640,9 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
   "swarm webhook set": {
     rest: ["http://127.0.0.1:9/hook"],
     rows: {
+      ...receiver,
+      "--stack": [bad("--stack", "a*b", "", "daemon")],
+      "--severity": [bad("--severity", "loud", "critical")],
       "--heartbeat": [bad("--heartbeat", "soon", "must begin with https://", "daemon")],
       "--kind": [bad("--kind", "irc", "slack")],
       "--after": [
@@ -648,6 +652,10 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
       "--name": [bad("--name", "n".repeat(61), "at most 60 characters", "daemon")],
     },
   },
+  "swarm webhook ls": { rest: [], rows: inspect },
+  "swarm webhook show": { rest: [], rows: receiver },
+  "swarm webhook test": { rest: [], rows: receiver },
+  "swarm webhook unset": { rest: [], rows: receiver },
   "system doctor": { rest: [], rows: inspect },
   "system dial-stdio": {
     rest: [],

@@ -76,7 +76,9 @@ export type ErrorReason =
   | "no-backup"
   | "out-of-date"
   | "stack-changed"
-  /** A `stack deploy` of other services is in progress, so the same request succeeds later. */
+  /** The leader runs the previous release, which lacks what the request needs. */
+  | "older-leader"
+  /** A release of the stack is in progress, so the request can be made again when that has ended. */
   | "stack-busy"
   | "in-use"
   /** Only a task that is stopping still has the volume, so the same request succeeds later. */

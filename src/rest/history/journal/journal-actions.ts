@@ -154,6 +154,14 @@ export const journalActions: Readonly<Record<string, JournalAction>> = {
   "POST /swarm/clock-reset": { text: "The swarm's clock was set back to the time of the nodes" },
   "POST /swarm/webhook": setting("The settings of the webhook were changed"),
   "DELETE /swarm/webhook": setting("The webhook was unset"),
+  "POST /swarm/webhooks/{name}": {
+    ...setting("The settings of a receiver of alerts were changed"),
+    parameters: ["name"],
+  },
+  "DELETE /swarm/webhooks/{name}": {
+    ...setting("A receiver of alerts was removed"),
+    parameters: ["name"],
+  },
   "POST /swarm/resume": { text: "The jobs and alerts of the restored swarm were released" },
 };
 

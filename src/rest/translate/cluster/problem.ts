@@ -1,3 +1,4 @@
+import { defaultReceiver } from "../../../api/syntax/webhook-kinds.ts";
 import type {
   FailureJson,
   ProblemJson,
@@ -66,6 +67,9 @@ export function webhookJson(webhook: Webhook): WebhookJson {
     webhook.isHeartbeatHeld && ("heartbeat" as const),
   ].flatMap((name) => name || []);
   return {
+    Receiver: webhook.receiver ?? defaultReceiver,
+    Scope: { Stacks: webhook.scope?.stacks ?? ["*"], Hosts: webhook.scope?.hosts ?? true },
+    Severity: webhook.severity ?? "warning",
     Server: webhook.url,
     ...(webhook.heartbeatUrl && { HeartbeatServer: webhook.heartbeatUrl }),
     ...(webhook.heartbeatError && { HeartbeatError: webhook.heartbeatError }),
@@ -80,7 +84,10 @@ export function webhookJson(webhook: Webhook): WebhookJson {
 }
 
 export function readWebhookSpec(object: JsonObject): SetWebhookRequestInput {
+  const scope = object.object("Scope");
   return {
+    ...(scope && { scope: { stacks: scope.texts("Stacks"), hosts: scope.flag("Hosts") } }),
+    ...(object.text("Severity") && { severity: object.text("Severity") }),
     url: object.text("URL"),
     kind: object.text("Kind"),
     after: readDuration(object, "After"),

@@ -1,4 +1,6 @@
+import { isDeepStrictEqual } from "node:util";
 import {
+  alertSeverities,
   requiredKindOf,
   webhookKinds,
   webhookKindsText,
@@ -8,14 +10,21 @@ import type { SetWebhookRequest } from "../../../../gen/skep/SetWebhookRequest.t
 import type { Webhook } from "../../../../gen/skep/Webhook.ts";
 import { durationMs, toDuration } from "../../../../model/time.ts";
 import { routingKeyParameter } from "./pagerduty-events.ts";
+import { everything } from "./route-problems.ts";
 import { discordPath, kindOf } from "./webhook-request.ts";
 
 const alertDelayMs = { min: 1_000, usual: 60_000, max: 86_400_000 };
 const urlLengthMax = 2_000;
 const nameLengthMax = 60;
+const stacksMax = 100;
+const receiverName = /^[a-zA-Z0-9][\w-]{0,39}$/;
+const stackPattern = /^(\*|[a-zA-Z0-9][\w.-]{0,62}\*?)$/;
 
 /** Applies a request to the webhook settings. Throws INVALID_ARGUMENT, never quoting the URL, which is a secret. */
 export function nextWebhook(current: Webhook | undefined, request: SetWebhookRequest): Webhook {
+  const { receiver } = request;
+  if (receiver && request.heartbeatUrl)
+    throw invalid("the heartbeat is for the whole swarm, so set it without --receiver");
   const url = request.url || current?.url || "";
   const heartbeatUrl = request.heartbeatUrl ?? current?.heartbeatUrl;
   if (heartbeatUrl) parseUrl(heartbeatUrl, "the URL of its heartbeat");
@@ -40,6 +49,7 @@ export function nextWebhook(current: Webhook | undefined, request: SetWebhookReq
   const { told = [], error = "", deliveredAt = null, unconfirmed } = sameReceiver ?? {};
   const heartbeatError = heartbeatUrl === current?.heartbeatUrl && current?.heartbeatError;
   return {
+    ...routingOf(current, request),
     url,
     ...(heartbeatUrl && { heartbeatUrl }),
     ...(heartbeatError && { heartbeatError }),
@@ -57,6 +67,30 @@ export function nextWebhook(current: Webhook | undefined, request: SetWebhookReq
   };
 }
 
+// Leaves out what has its default, so that such a receiver needs no feature.
+function routingOf(
+  current: Webhook | undefined,
+  { receiver, ...request }: SetWebhookRequest,
+): Pick<Webhook, "receiver" | "scope" | "severity"> {
+  if (receiver && !receiverName.test(receiver))
+    throw invalid('the name of a receiver has up to 40 letters, digits, "-" and "_"');
+  const severity = request.severity ?? current?.severity ?? "warning";
+  if (!alertSeverities.some((known) => known === severity))
+    throw invalid(`its severity must be one of ${alertSeverities.join(", ")}`);
+  const { stacks, hosts } = request.scope ?? current?.scope ?? everything;
+  const scope = { stacks: [...new Set(stacks)], hosts };
+  if (stacks.length === 0 && !hosts) throw invalid("it must be for a stack, or for the hosts");
+  if (stacks.length > stacksMax) throw invalid(`it can be for at most ${stacksMax} stacks`);
+  const wrong = stacks.find((stack) => !stackPattern.test(stack));
+  if (wrong !== undefined)
+    throw invalid(`"${wrong.slice(0, 80)}" is not the name of a stack, which may end in *`);
+  return {
+    ...(receiver && { receiver }),
+    ...(!isDeepStrictEqual(scope, everything) && { scope }),
+    ...(severity !== "warning" && { severity }),
+  };
+}
+
 /** Redacts the webhook's URLs to their origins, for display. */
 export function withoutSecret(webhook: Webhook): Webhook {
   return {
@@ -67,8 +101,10 @@ export function withoutSecret(webhook: Webhook): Webhook {
   };
 }
 
-export function noWebhook(): ClusterError {
-  const text = 'the swarm has no webhook: set one with "skep swarm webhook set"';
+export function noWebhook(receiver = ""): ClusterError {
+  const text = receiver
+    ? `the swarm has no receiver ${receiver.slice(0, 80)}: "skep swarm webhook ls" lists them`
+    : 'the swarm has no webhook: set one with "skep swarm webhook set"';
   return new ClusterError("NOT_FOUND", text);
 }
 

@@ -30,6 +30,7 @@ import { pressureProblems } from "./pressure-problems.ts";
 import { problemOf, swarmSubject } from "./problem.ts";
 import { withProblemTimes } from "./problem-times.ts";
 import { quorumProblems } from "./quorum-problems.ts";
+import { receiverProblems } from "./receiver-problems.ts";
 import { releaseProblems } from "./release-problems.ts";
 import { replacedCopyProblems } from "./returned-copies.ts";
 import { serviceProblems } from "./service-problems.ts";
@@ -97,14 +98,7 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
   yield imageProblems(view);
   yield collectorProblems(view);
   yield [...view.all("volume")].flatMap(verifyProblems);
-  if (view.cluster()?.webhook?.error) {
-    const text = 'the webhook does not take messages: "skep swarm webhook show" says why';
-    yield [problemOf(swarmSubject, "webhook", text)];
-  }
-  if (view.cluster()?.webhook?.heartbeatError) {
-    const text = 'the heartbeat URL does not take calls: "skep swarm webhook show" says why';
-    yield [problemOf(swarmSubject, "heartbeat", text)];
-  }
+  yield receiverProblems(view);
 }
 
 /** Collects the result of `findProblems` and groups it by cause, without blocking the event loop. */

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Cluster } from "../../../../gen/skep/Cluster.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { ProblemTime } from "../../../../gen/skep/ProblemTime.ts";
+import { receiversOf } from "../../../../model/alert-receivers.ts";
 import type { Store } from "../../../../store/store.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { conditionKeys, levelKeys, retentionMs } from "./conditions.ts";
@@ -12,14 +13,13 @@ const gapMsMax = 60_000;
 /** Above this limit, resolved problems are dropped first, and then the per-level entries. */
 const timesMax = 2_000;
 
-/** Updates the problems' start and end times. A resolved problem is retained until the webhook has been notified. */
+/** Updates the problems' start and end times. A resolved problem is retained until its receivers have been notified. */
 export function nextProblemTimes(
-  cluster: Pick<Cluster, "problemTimes" | "webhook">,
+  cluster: Pick<Cluster, "problemTimes" | "webhook" | "receivers">,
   problems: readonly Problem[],
   nowMs: number,
 ): ProblemTime[] {
-  const openAlerts = cluster.webhook?.told;
-  const alertedKeys = new Set(openAlerts?.flatMap(levelKeys));
+  const alertedKeys = new Set(openAlertsOf(cluster).flatMap(levelKeys));
   // `goneMs` is the time at which a problem ended, or 0 while it lasts.
   const known = (cluster.problemTimes?.list ?? []).filter(
     ({ id, goneMs }) =>
@@ -81,8 +81,12 @@ export function withProblemTimes(
  * reached.
  */
 function timedKeys(
-  { webhook }: Pick<Cluster, "webhook">,
+  cluster: Pick<Cluster, "webhook" | "receivers">,
   problems: readonly Problem[],
 ): Set<string> {
-  return new Set([...conditionKeys(problems, webhook?.told ?? [])].slice(0, timesMax));
+  return new Set([...conditionKeys(problems, openAlertsOf(cluster))].slice(0, timesMax));
+}
+
+function openAlertsOf(cluster: Pick<Cluster, "webhook" | "receivers">): Problem[] {
+  return receiversOf(cluster).flatMap(({ told }) => told);
 }

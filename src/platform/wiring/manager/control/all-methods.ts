@@ -8,6 +8,7 @@ import { runMethods } from "../../../exec/manager/run-methods.ts";
 import { metricsMethods } from "../../../monitoring/manager/metric-methods.ts";
 import { problemMethods } from "../../../problems/manager/problem-methods.ts";
 import { forecastMethods } from "../../../problems/manager/risk-methods.ts";
+import { webhookMethods } from "../../../problems/manager/webhook-methods.ts";
 import { addressMethods } from "../../../sites/manager/address-methods.ts";
 import { certificateMethods } from "../../../sites/manager/certificate-methods.ts";
 import { routeMethods } from "../../../sites/manager/route-methods.ts";
@@ -45,6 +46,7 @@ export function createControl(deps: PlatformControlDeps): ControlMethods {
     ...releaseMethods(deps),
     ...runMethods({ ...deps, admissions }),
     ...problemMethods(deps),
+    ...webhookMethods(deps),
     ...clockMethods(deps),
     ...metricsMethods(deps),
   };
