@@ -3,7 +3,7 @@ import { withDowngradeFlag } from "../input/guard-flags.ts";
 import { withProjectFlags } from "../project/open-project.ts";
 import { collect, type OpenSession } from "../session.ts";
 import { diffSession } from "./diff-json.ts";
-import { withPruneFlag, withReleaseFlags } from "./release-flags.ts";
+import { queueOption, withPruneFlag, withReleaseFlags } from "./release-flags.ts";
 import { type DeployFlags, runDeploy } from "./run-deploy.ts";
 
 /** Adds `skep deploy`. */
@@ -15,6 +15,7 @@ export function addDeployCommand(program: Command, open: OpenSession): void {
   withDropFlag(command);
   withBuildFlags(command);
   withImageFlags(command);
+  command.addOption(queueOption());
   command
     .description("Build and deploy the project in this folder, and roll back if that fails")
     .argument("[service...]", "deploy only these services, and those that they depend on")

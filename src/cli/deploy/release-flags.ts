@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { defaultTimeout, type ReleaseOptions } from "../../operations/releases/submit.ts";
 import { withChangeGuardFlags } from "../input/guard-flags.ts";
 import { jsonOption } from "../output/json-option.ts";
@@ -25,4 +25,8 @@ export function withPruneFlag(command: Command): Command {
     "--prune",
     "also remove the stack's services that are not part of the current release",
   );
+}
+
+export function queueOption(): Option {
+  return new Option("--no-queue", "go ahead of other deploys that are still waiting or building");
 }

@@ -1,7 +1,7 @@
 import type { RouteJson } from "../../api/wire/route.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import type { DeployEvent, DeployOptions } from "../../operations/deploy/context.ts";
-import { deploy } from "../../operations/deploy/pipeline.ts";
+import { deploy, deployInTurn } from "../../operations/deploy/pipeline.ts";
 import type { Project } from "../../operations/project/project.ts";
 import { parseWaitTimeout } from "../../operations/releases/submit.ts";
 import { checkLifetime } from "../../operations/stacks/expiries.ts";
@@ -51,8 +51,9 @@ export async function deployAndPrint(
     event.kind === "build-output"
       ? printBuildOutput(session, event)
       : showReleaseEvent(session, options, event);
-  const { routes } = await deploy(showingEvents(session, show), project, options);
-  for (const route of routes) session.print(routeLine(route));
+  const run = options.dryRun ? deploy : deployInTurn;
+  const result = await run(showingEvents(session, show), project, options);
+  for (const route of result?.routes ?? []) session.print(routeLine(route));
 }
 
 function buildOverridesOf({ build, cache, pull, buildArg }: DeployFlags): BuildOverrides {

@@ -6,11 +6,13 @@ import { reportUncheckedImages } from "../../operations/plan/unchecked-images.ts
 import type { UpOptions } from "../../operations/project/load-project.ts";
 import { type ComposeFiles, readModel } from "../../operations/project/read-files.ts";
 import type { ReleaseEvent } from "../../operations/releases/events.ts";
+import { inTurn } from "../../operations/releases/in-turn.ts";
 import { defaultTimeout } from "../../operations/releases/submit.ts";
 import { deployStack, waitTimeoutMsOf } from "../../operations/stack-deploy/deploy-stack.ts";
 import { planFiles, previewPlan } from "../../operations/stack-deploy/plan-files.ts";
 import type { WaitEnd } from "../../operations/wait/wait.ts";
 import { configOf, configText } from "../../project/export/print-config.ts";
+import { checkStackName } from "../../project/names.ts";
 import { changesOfPlan } from "../../project/plan/object-changes.ts";
 import { hasChanges } from "../../project/plan/plan-stack.ts";
 import { diffText, placementText } from "../../project/plan/print-diff.ts";
@@ -25,6 +27,7 @@ import {
 } from "../deploy/deploy-command.ts";
 import { type DiffSession, diffSession } from "../deploy/diff-json.ts";
 import type { ReleaseFlags } from "../deploy/release-flags.ts";
+import { queueOption } from "../deploy/release-flags.ts";
 import { runDeploy } from "../deploy/run-deploy.ts";
 import { changesExitCode } from "../exit-code.ts";
 import { withChangeGuardFlags, withDowngradeFlag } from "../input/guard-flags.ts";
@@ -60,6 +63,7 @@ interface DiffOptions extends FileOptions, ValueFlags {
 
 interface DeployFlags extends DiffOptions, ReleaseFlags {
   readonly build?: boolean;
+  readonly queue?: boolean;
   readonly withRegistryAuth?: boolean;
 }
 
@@ -83,6 +87,7 @@ export function addStackCommands(program: Command, open: OpenSession): void {
     .option("--build", "first build the images of the services that have `build`")
     .option("-d, --detach", "do not wait for anything but dependencies (default: wait for jobs)")
     .option("--no-detach", "wait for the result; the same as --detach=false")
+    .addOption(queueOption())
     .option("-q, --quiet", "do not show progress")
     .option(
       "--dry-run",
@@ -228,21 +233,17 @@ async function deploy(session: DiffSession, name: string, flags: DeployFlags): P
   waitTimeoutMsOf(flags);
   parseChoice("--resolve-image", flags.resolveImage, resolveChoices);
   if (flags.dryRun) return await preview(session, name, flags);
-  const planned = await planFiles(
-    showingBuilds(session),
-    name,
-    await loadComposeFiles(flags),
-    flags,
-  );
-  session.setUnfinished?.("run the command again to deploy the rest");
-  // The lines of `stack deploy` are notices, so the events of its release add nothing.
-  await deployStack(
-    showingEvents<ReleaseEvent | WaitEnd>(session, (event) => {
+  const files = await loadComposeFiles(flags);
+  checkStackName(name);
+  await inTurn(session, name, { ...flags, folder: files.folder }, async (turn) => {
+    const planned = await planFiles(showingBuilds(turn.session), name, files, flags);
+    session.setUnfinished?.("run the command again to deploy the rest");
+    // The lines of `stack deploy` are notices, so the events of its release add nothing.
+    const quietSession = showingEvents<ReleaseEvent | WaitEnd>(turn.session, (event) => {
       if (event.kind === "service-awaited") showingServices(session).emit(event);
-    }),
-    planned,
-    flags,
-  );
+    });
+    await deployStack(quietSession, planned, flags, turn.leave);
+  });
 }
 
 /** Prints the changes and, for `--dry-run`, where the tasks would run. */

@@ -4,6 +4,7 @@ import type * as volume from "../../api/wire/cluster-volume.ts";
 import type { IdJson } from "../../api/wire/common.ts";
 import type { ConfigJson } from "../../api/wire/config.ts";
 import type { ContainerSummaryJson } from "../../api/wire/container.ts";
+import type { QueueJson, QueueRequestJson } from "../../api/wire/deploy-queue.ts";
 import type { NodeDiskJson, NodePruneJson } from "../../api/wire/disks.ts";
 import type { DryRunResponseJson } from "../../api/wire/dry-run.ts";
 import type { ExpiryJson, ObjectRemovalJson } from "../../api/wire/expiry.ts";
@@ -224,6 +225,8 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     dryRunDeploy: this.at("/stacks/{name}/releases/dry-run").send<Released, Deploy>,
     rollBack: this.at("/stacks/{name}/rollback").send<Released, Rollback, To>,
     dryRunRollBack: this.at("/stacks/{name}/rollback/dry-run").send<Released, Rollback, To>,
+    joinQueue: this.at("/stacks/{name}/queue").send<QueueJson, QueueRequestJson>,
+    leaveQueue: this.at("/stacks/{name}/queue").delete<void, Strings<"ticket">>,
     delegateLogins: this.at("/stacks/{name}/logins").send<void, DelegatedLoginsJson>,
     cancel: this.at("/stacks/{name}/cancel").send<void, { Client: string; Release: number }>,
     removeAll: this.at("/stacks/{name}/releases").delete<void>,

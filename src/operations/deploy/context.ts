@@ -21,6 +21,8 @@ export interface DeployOptions extends ReleaseOptions, UpOptions {
   readonly renewAnonVolumes?: boolean;
   /** The private files that the cluster is to discard, relative to the project's folder. */
   readonly dropFile?: readonly string[];
+  /** False goes ahead of the deploys that have not begun their release. */
+  readonly queue?: boolean;
   readonly ignoreTraffic?: boolean;
   readonly withRegistryAuth?: boolean;
 }

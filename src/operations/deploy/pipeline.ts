@@ -5,9 +5,11 @@ import type { StackPlan } from "../../project/plan/plan-stack.ts";
 import type { BuiltImage } from "../../project/plan/resolve-images.ts";
 import { missingValues } from "../../project/variables/recorded/changed-variables.ts";
 import { undoGuard } from "../checkout/undo-guard.ts";
+import { GuardRefusal } from "../guard/review-findings.ts";
 import { keptFileLines } from "../plan/kept-files.ts";
 import type { Project } from "../project/project.ts";
 import { awaitSubmitted, type ReleaseOutcome } from "../releases/await-submitted.ts";
+import { inTurn } from "../releases/in-turn.ts";
 import { retryIfStackChanged, submitRelease } from "../releases/submit.ts";
 import { notice, type OperationSession, warning } from "../session.ts";
 import { expiryText } from "../stacks/expiries.ts";
@@ -25,23 +27,51 @@ export interface DeployResult extends ReleaseOutcome {
   readonly routes: readonly RouteJson[];
 }
 
-/** Builds and deploys a project as one release. With `dryRun`, it takes the same steps and changes nothing. */
-export async function deploy(
+/** Builds and deploys a project as one release, at once. With `dryRun`, it takes the same steps and changes nothing. */
+export function deploy(
   session: OperationSession<DeployEvent>,
   project: Project,
   options: DeployOptions,
 ): Promise<DeployResult> {
   const context = { session, project, options, rights: readRights(session) };
-  const run = () => runSteps(context);
-  try {
-    // A draft is an edit of one revision, so it cannot be planned again for another.
-    return await (project.draft ? run() : retryIfStackChanged(session, project.stack, run));
-  } catch (error) {
-    return await explainRefusal(context, error);
-  } finally {
-    // A failure during planning leaves the cache of `prefetchStack` enabled.
-    session.client.responseCache = undefined;
-  }
+  return attempt(context).catch((error: unknown) => explainRefusal(context, error));
+}
+
+/**
+ * Like `deploy`, after the stack's earlier deploys. Resolves with undefined if one of those had a later commit, which
+ * contains this one.
+ */
+export function deployInTurn(
+  session: OperationSession<DeployEvent>,
+  project: Project,
+  options: DeployOptions,
+): Promise<DeployResult | undefined> {
+  const context = { session, project, options, rights: readRights(session) };
+  const { stack, folder } = project;
+  return inTurn(session, stack, { ...options, folder }, async (turn) => {
+    try {
+      return await attempt({ ...context, session: turn.session }, turn.leave);
+    } catch (error) {
+      const findings = error instanceof GuardRefusal && turn.hasWaited ? error.findings : [];
+      const outdated = findings.find(({ Kind }) => Kind === "commit");
+      if (outdated === undefined) throw error;
+      session.emit(
+        warning(`${outdated.Text}; a later push has gone first, so nothing was deployed`),
+      );
+      return undefined;
+    }
+  }).catch((error: unknown) => explainRefusal(context, error));
+}
+
+function attempt(context: DeployContext, onSubmitted = () => {}): Promise<DeployResult> {
+  const { session, project } = context;
+  // A failure during planning leaves the cache of `prefetchStack` enabled.
+  const run = () =>
+    runSteps(context, onSubmitted).finally(() => {
+      session.client.responseCache = undefined;
+    });
+  // A draft is an edit of one revision, so it cannot be planned again for another.
+  return project.draft ? run() : retryIfStackChanged(session, project.stack, run);
 }
 
 /**
@@ -84,7 +114,7 @@ export async function compareWithDeployed(
   }
 }
 
-async function runSteps(context: DeployContext): Promise<DeployResult> {
+async function runSteps(context: DeployContext, onSubmitted: () => void): Promise<DeployResult> {
   const { session, project, options } = context;
   const { stack } = project;
   const inputs = await readInputs(context);
@@ -93,6 +123,7 @@ async function runSteps(context: DeployContext): Promise<DeployResult> {
   const findings = checkoutDeploy?.findings ?? missingValues(inputs.compose.redeploy);
   const guard = undoGuard(running.releases, findings, built.model);
   const created = await submitRelease(session, stack, request, options, { guard });
+  onSubmitted();
   if (!options.dryRun) await checkoutDeploy?.sentFiles?.save();
   for (const line of keptFileLines(created.KeptFiles, project.draft ? undefined : plan))
     session.emit(notice(line));

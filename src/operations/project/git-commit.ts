@@ -25,6 +25,15 @@ export async function gitCommitOf(folder: string): Promise<string> {
   return commit !== "" && hasChangedFiles ? `${commit}-dirty` : commit;
 }
 
+/** Changes with the commit of a folder, and with each edit of its tracked files. It is constant outside of git. */
+export async function checkoutDigest(folder: string): Promise<string> {
+  const outputs = await Promise.all([
+    git(folder, "rev-parse", "HEAD"),
+    git(folder, "diff", "--no-ext-diff", "--no-textconv", "HEAD", "--", "."),
+  ]);
+  return createHash("sha256").update(outputs.join("\n")).digest("hex");
+}
+
 /**
  * Identifies a project folder and its repository, by hashes of the root commit and the remote's name. Either may be
  * missing: a shallow clone lacks the root commit, and a new repository has no remote.

@@ -1,10 +1,9 @@
 import type { ReleaseRequestJson } from "../../api/wire/release.ts";
-import { ApiError, hasReason, ignoring } from "../../client/routes/api-error.ts";
+import { ApiError, ignoring } from "../../client/routes/api-error.ts";
 import { checkOrphans } from "../../project/plan/handovers.ts";
 import { releaseContent } from "../../project/plan/release-request.ts";
 import { parseDuration } from "../../project/values/values.ts";
 import { fetchOnUndoSetting } from "../guard/deployed-setting.ts";
-import { pause } from "../pause.ts";
 import { canFailPermanently } from "../plan/failed-jobs.ts";
 import { keptFileLines } from "../plan/kept-files.ts";
 import { readLogins } from "../plan/make-plan.ts";
@@ -26,7 +25,6 @@ import { type PlannedStack, undoneValues } from "./plan-files.ts";
 
 /** The leader gives up this much later than the client, and so only if the client is gone. */
 const leaderSlackMs = 60_000;
-const turnPollMs = 1_000;
 const releaseTimeoutMaxMs = 7 * 24 * 3600_000;
 
 export interface StackDeployOptions extends ReleaseOptions {
@@ -40,11 +38,15 @@ export function waitTimeoutMsOf({ waitTimeout = defaultTimeout }: ReleaseOptions
   return parseDuration("--wait-timeout", waitTimeout) / 1e6;
 }
 
-/** Has the leader deploy the plan as a transient release, and waits as far as the options say. Undoes nothing. */
+/**
+ * Has the leader deploy the plan as a transient release, and waits as far as the options say. Undoes nothing.
+ * It calls `onWritten` before a wait that has no time limit.
+ */
 export async function deployStack(
   session: OperationSession<ReleaseEvent | WaitEnd>,
   planned: PlannedStack,
   options: StackDeployOptions,
+  onWritten = () => {},
 ): Promise<void> {
   const { stack, plan } = planned;
   const { detach, prune = false, quiet = false } = options;
@@ -57,7 +59,7 @@ export async function deployStack(
     Unchanged,
     Warnings,
     KeptFiles,
-  } = await submitInTurn(session, planned, options);
+  } = await submit(session, planned, options);
   for (const text of Warnings) session.emit(warning(text));
   for (const line of [
     ...(Unchanged ? [] : objectLines(release)),
@@ -85,6 +87,7 @@ export async function deployStack(
   // Jobs come first, because other services may never become healthy after a job has failed.
   const jobs = plan.services.filter(canFailPermanently);
   if (detach === false) {
+    onWritten();
     for (const { name, present } of new Set([...jobs, ...plan.services]))
       await waitForService(
         session,
@@ -97,25 +100,6 @@ export async function deployStack(
       if (!quiet) session.emit(notice(`Waiting for job ${name}`));
       await waitForService(session, name, { quiet, untilMs });
     }
-  }
-}
-
-// The leader runs one release of a stack at a time.
-async function submitInTurn(
-  session: OperationSession<ReleaseEvent>,
-  planned: PlannedStack,
-  options: StackDeployOptions,
-) {
-  const untilMs = session.now() + waitTimeoutMsOf(options);
-  for (let isFirst = true; ; isFirst = false) {
-    try {
-      return await submit(session, planned, options);
-    } catch (error) {
-      if (!hasReason(error, "stack-busy") || session.now() > untilMs) throw error;
-    }
-    if (isFirst)
-      session.emit(notice(`Waiting for a deploy of other services of stack ${planned.stack}`));
-    await pause(session.interrupted, turnPollMs);
   }
 }
 

@@ -21,7 +21,6 @@ import { keptFileLines } from "../plan/kept-files.ts";
 import { makePlan } from "../plan/make-plan.ts";
 import { type ComposeFiles, readModel } from "../project/read-files.ts";
 import { notice, type OperationSession, warning } from "../session.ts";
-import { listReleases, throwIfReleaseInProgress } from "../stacks/release-calls.ts";
 import { listStackServices } from "../stacks/stack-state.ts";
 import { readValuesIfAllowed, redactStoredValues } from "../stacks/stored-values.ts";
 
@@ -59,9 +58,6 @@ export async function planFiles(
       `this command does not read the stored variables of stack ${stack}; \`skep deploy\` does`,
     );
   for (const text of warnings) session.emit(warning(text));
-  // The leader checks that too, but only after the builds.
-  if (options.build && !options.dryRun)
-    throwIfReleaseInProgress(await listReleases(session, stack));
   const built = options.build ? await buildImages(session, stack, read, options) : undefined;
   const { model, images } = built ?? { model: read, images: new Map() };
   const plan = await makePlan(session, stack, model, resolveMode, built?.images);

@@ -8,6 +8,7 @@ import {
 } from "../../api/wire/release.ts";
 import { clientName } from "../../client/connection/client-name.ts";
 import { hasRegistryLogins } from "../../client/connection/registry-auth.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import type { RequestExtras } from "../../client/routes/caller.ts";
 import { imageOf } from "../../project/plan/resolve-images.ts";
 import { withRetry } from "../retry-request.ts";
@@ -68,11 +69,10 @@ export async function cancelRelease(
   await session.client.releases.cancel(stack, { Client: clientName(), Release: number });
 }
 
-/** Throws if a release of the stack is being deployed. */
+/** Throws the leader's error if a release of the stack is being deployed. */
 export function throwIfReleaseInProgress([newest]: readonly ReleaseJson[]): void {
   if (newest === undefined || !isReleaseInProgress(newest)) return;
   const { Number: number, Stack, User } = newest;
-  throw new Error(
-    `release ${number} of stack ${Stack}, by ${User}, is being deployed; try again when it has ended, or undo it with \`skep stack rollback ${Stack} --cancel ${number}\``,
-  );
+  const text = `release ${number} of stack ${Stack}, by ${User}, is being deployed; try again when it has ended, or undo it with \`skep stack rollback ${Stack} --cancel ${number}\``;
+  throw new ApiError(409, text, "stack-busy");
 }

@@ -6,6 +6,7 @@ import type { EnvCommand } from "../../project/variables/edit-stored.ts";
 import { withCopiesInStore } from "../../project/variables/migrations/recorded-copies.ts";
 import { removedNames, storedNames } from "../../project/variables/stored-files.ts";
 import type { ReleaseSession } from "../releases/events.ts";
+import { inTurn } from "../releases/in-turn.ts";
 import { retryIfStackChanged } from "../releases/submit.ts";
 import { notice, type OperationSession, warning } from "../session.ts";
 import { suggestionLine, warnIfUnknown } from "../stacks/object-names.ts";
@@ -21,8 +22,21 @@ interface Options extends ChangeOptions {
   readonly mayBeMistyped?: boolean;
 }
 
-/** Changes a stack's stored variables. `commandFor` is called again if somebody else has changed the stack meanwhile. */
+/**
+ * Changes a stack's stored variables. `commandFor` is called again if somebody else has changed the stack meanwhile. The
+ * change may be urgent, so it waits for a release in progress, but not for deploys that are waiting or building.
+ */
 export function changeVariables(
+  session: ReleaseSession,
+  stack: string,
+  commandFor: (target: EnvTarget) => EnvCommand,
+  options: Options,
+): Promise<ChangeOutcome> {
+  const change = () => changeNow(session, stack, commandFor, options);
+  return options.dryRun ? change() : inTurn(session, stack, { ...options, queue: false }, change);
+}
+
+function changeNow(
   session: ReleaseSession,
   stack: string,
   commandFor: (target: EnvTarget) => EnvCommand,
@@ -66,12 +80,9 @@ async function confirmNewStack(
 }
 
 async function fetchTarget(session: OperationSession, stack: string): Promise<EnvTarget> {
-  // Await the releases first: reading values needs a lesser right, so only the releases' 403 names the right that a
-  // change needs.
-  const [releases, values] = [
+  const [releases, values] = await Promise.all([
     session.client.releases.list(stack),
     session.client.variables.values(stack),
-  ];
-  await Promise.allSettled([releases, values]);
-  return { stack, releases: await releases, values: withCopiesInStore(await values) };
+  ]);
+  return { stack, releases, values: withCopiesInStore(values) };
 }

@@ -6,6 +6,7 @@ import { clusterVolumeRoutes } from "./cluster-volumes.ts";
 import { containerArchiveRoutes } from "./containers/container-archive.ts";
 import { containerRoutes } from "./containers/containers.ts";
 import { execRoutes } from "./containers/exec.ts";
+import { deployQueueRoutes } from "./deploy-queue.ts";
 import { diskRoutes } from "./disks.ts";
 import { doctorRoutes } from "./doctor.ts";
 import { dryRunRoutes } from "./dry-run.ts";
@@ -81,6 +82,7 @@ export const allRoutes: readonly Route[] = [
   ...timelineRoutes,
   ...problemRoutes,
   ...webhookRoutes,
+  ...deployQueueRoutes,
   ...networkRoutes,
   ...networkEndpointRoutes,
   ...secretAndConfigRoutes,

@@ -183,11 +183,11 @@ services:
     assert.deepEqual(await served(), ["two", "second-key"]);
   });
 
-  it("refuses a second deploy while one runs, which a rollback undoes", async () => {
+  it("refuses a dry run while a deploy runs, which a rollback undoes", async () => {
     site.write({ "web/migrate.sh": "sleep 200" });
     await site.skep("deploy --detach");
     assert.match(
-      await site.skep("deploy", 1),
+      await site.skep("deploy --dry-run", 1),
       /release 4 of stack site, by root@.*, is being deployed/,
     );
     assert.match(await site.skep("stack rollback"), /Undoing release 4/);

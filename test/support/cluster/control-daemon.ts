@@ -9,6 +9,7 @@ import { ApiClient } from "../../../src/client/connection/client.ts";
 import type { ClusterInput } from "../../../src/gen/skep/Cluster.ts";
 import { createControlApi } from "../../../src/manager/control/control-api.ts";
 import { isReleaseInProgress } from "../../../src/model/releases.ts";
+import { DeployQueue } from "../../../src/platform/deploys/manager/queue/deploy-queue.ts";
 import { applyMove } from "../../../src/platform/deploys/manager/releases/apply-move.ts";
 import { nextMove } from "../../../src/platform/deploys/manager/releases/next-move.ts";
 import { TimeSeriesRecorder } from "../../../src/platform/monitoring/manager/history/time-series/time-series-recorder.ts";
@@ -62,10 +63,11 @@ export class ControlDaemon {
     this.metrics = new ClusterMetrics({ store, clock });
     const timeSeries = loneRecord(undefined, () => clock.now());
     this.curves = new TimeSeriesRecorder({ ...deps, history: timeSeries });
+    const deployQueue = new DeployQueue({ store, clock });
     const methods = createControl({
       timeSeries,
       store,
-      leader: () => ({ metrics: this.metrics }),
+      leader: () => ({ metrics: this.metrics, deployQueue }),
       readBarrier: async () => {},
       clock,
       random,

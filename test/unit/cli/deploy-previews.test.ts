@@ -41,6 +41,7 @@ describe("stack config and stack diff", () => {
       "--dry-run",
       "--expires",
       "--ignore-traffic",
+      "--no-queue",
       "--on-undo",
       "--renew-anon-volumes",
       "--wait-timeout",

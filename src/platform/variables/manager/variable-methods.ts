@@ -1,4 +1,5 @@
-import { failedPrecondition } from "../../../base/errors.ts";
+import { because } from "../../../api/syntax/reasons/kinds.ts";
+import { ClusterError } from "../../../base/errors.ts";
 import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
 import { hasSucceeded, isReleaseInProgress, releasesOf } from "../../../model/releases.ts";
 import { hiddenOf, listHidden } from "./hidden.ts";
@@ -36,7 +37,7 @@ export function variableMethods({ store, readBarrier, clock }: ControlDeps): Var
         // A running release may store variables when it finishes, and it validated them against the current values.
         if (releasesOf(tx, change.stack).some(isReleaseInProgress)) {
           const message = `stack ${change.stack} is being deployed; try again when that has ended`;
-          throw failedPrecondition(message);
+          throw new ClusterError("FAILED_PRECONDITION", message, because("stack-busy"));
         }
         checkRevision(tx, change);
         admitChange(tx, change);

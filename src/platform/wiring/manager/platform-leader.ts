@@ -14,6 +14,7 @@ import { verifyReconciler } from "../../backups/manager/verify/verify-reconciler
 import { NodeClocks } from "../../clocks/manager/node-clocks.ts";
 import { stackRemovalReconciler } from "../../deploys/manager/expiry/removal-reconciler.ts";
 import { TemporaryObjects } from "../../deploys/manager/expiry/temporary-objects.ts";
+import { DeployQueue } from "../../deploys/manager/queue/deploy-queue.ts";
 import { startFailureLogs } from "../../deploys/manager/releases/failure-logs.ts";
 import { releaseReconciler } from "../../deploys/manager/releases/release-reconciler.ts";
 import { ExecRelay } from "../../exec/manager/exec-relay.ts";
@@ -167,6 +168,7 @@ export function platformLeader(deps: PlatformLeaderDeps) {
     floating: floatingAddresses,
     metrics,
     autoscaler,
+    deployQueue: new DeployQueue(deps),
     admitRenewal(nodeId: string, sessionId: string): void {
       outages.recordContact(nodeId);
       dispatcher.sessions.check(nodeId, sessionId);

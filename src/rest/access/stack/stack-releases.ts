@@ -36,6 +36,7 @@ export function stackReleases(cluster: ClusterApi, deployer: Deployer): Partial<
       const { images } = await cluster.listBuiltImages(checkStack(request));
       return { images: images.map(withPlainKey) };
     },
+    queueDeploy: async (request) => cluster.queueDeploy(checkStack(request)),
     lendLogins: async (request) => cluster.lendLogins(checkStack(request)),
     cancelRelease: async (request) => cluster.cancelRelease(checkStack(request)),
     endStack: async (request) => cluster.endStack(checkStack(request)),

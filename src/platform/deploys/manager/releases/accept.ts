@@ -1,10 +1,6 @@
 import { createHash } from "node:crypto";
-import {
-  ClusterError,
-  failedPrecondition,
-  invalidArgument,
-  isClusterError,
-} from "../../../../base/errors.ts";
+import { because } from "../../../../api/syntax/reasons/kinds.ts";
+import { ClusterError, invalidArgument, isClusterError } from "../../../../base/errors.ts";
 import type { CreateReleaseRequest } from "../../../../gen/skep/CreateReleaseRequest.ts";
 import type { CreateReleaseResponse } from "../../../../gen/skep/CreateReleaseResponse.ts";
 import type { Release } from "../../../../gen/skep/Release.ts";
@@ -275,7 +271,7 @@ function stoppedServiceWarnings(stack: string, steps: readonly ReleaseStep[]): s
 
 function deployInProgressError({ stack, number, origin }: Release): ClusterError {
   const message = `release ${number} of stack ${stack}, by ${origin?.user}, is being deployed; try again when it has ended, or undo it with \`skep stack rollback ${stack} --cancel ${number}\``;
-  return failedPrecondition(message);
+  return new ClusterError("FAILED_PRECONDITION", message, because("stack-busy"));
 }
 
 // Removals normally come last. If a step conflicts with a service being removed, for example over a port, the removal

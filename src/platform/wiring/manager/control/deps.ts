@@ -2,6 +2,7 @@ import type { Proxies } from "../../../../base/http/choose-proxy.ts";
 import type { CoreManager } from "../../../../manager/additions.ts";
 import type { LeaderControlDeps } from "../../../../manager/control/methods.ts";
 import type { NodeRpc } from "../../../../manager/dispatcher/node-rpc.ts";
+import type { DeployQueue } from "../../../deploys/manager/queue/deploy-queue.ts";
 import type { DelegatedLogins } from "../../../images/manager/delegated-logins.ts";
 import type { Autoscaler } from "../../../monitoring/manager/autoscaler/autoscaler.ts";
 import type { FrameTables } from "../../../monitoring/manager/history/time-series/pieces.ts";
@@ -25,4 +26,5 @@ export interface LeaderState {
   readonly paths: HostPathQueries;
   readonly autoscaler: Autoscaler;
   readonly metrics: ClusterMetrics;
+  readonly deployQueue: DeployQueue;
 }

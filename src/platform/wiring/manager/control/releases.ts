@@ -1,5 +1,5 @@
 import type { Masks } from "../../../../api/syntax/variables/mask.ts";
-import { failedPrecondition } from "../../../../base/errors.ts";
+import { ClusterError, failedPrecondition } from "../../../../base/errors.ts";
 import { newId } from "../../../../base/ids.ts";
 import { lastOfEach } from "../../../../base/lists.ts";
 import type { BuiltImage } from "../../../../gen/skep/BuiltImage.ts";
@@ -42,6 +42,7 @@ type ReleaseMethods = Pick<
   | "createRelease"
   | "listReleases"
   | "lendLogins"
+  | "queueDeploy"
   | "cancelRelease"
   | "removeReleases"
   | "listBuiltImages"
@@ -135,6 +136,12 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
       await readBarrier();
       deps.delegatedLogins?.delegate(stack, logins);
       return {};
+    },
+    async queueDeploy(request) {
+      await readBarrier();
+      const queue = deps.leader?.()?.deployQueue;
+      if (queue !== undefined) return await queue.answer(request);
+      throw new ClusterError("NOT_LEADER", "the leader has only just been elected");
     },
     async cancelRelease({ stack, user, number }) {
       return await store.update((tx) => {

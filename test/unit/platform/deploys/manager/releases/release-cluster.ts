@@ -20,6 +20,7 @@ import { isReleaseInProgress, releasesOf } from "../../../../../../src/model/rel
 import { probedRoutes } from "../../../../../../src/model/routes/update-probe.ts";
 import { toTimestamp } from "../../../../../../src/model/time.ts";
 import { stackRemovalReconciler } from "../../../../../../src/platform/deploys/manager/expiry/removal-reconciler.ts";
+import { DeployQueue } from "../../../../../../src/platform/deploys/manager/queue/deploy-queue.ts";
 import { releaseReconciler } from "../../../../../../src/platform/deploys/manager/releases/release-reconciler.ts";
 import { runReconciler } from "../../../../../../src/platform/exec/manager/runs/run-reconciler.ts";
 import { versionCollector } from "../../../../../../src/platform/secrets/manager/collector.ts";
@@ -66,8 +67,14 @@ export class ReleaseCluster {
   isHealed = false;
   readonly #leader = new LeaderLoops(2);
   readonly memory = this.#leader.memory;
+  readonly #deployQueue = new DeployQueue(this.memory);
   readonly control = withRequestDefaults(
-    createControl({ ...this.memory, random: seededRandom(7_000_000), readBarrier: async () => {} }),
+    createControl({
+      ...this.memory,
+      random: seededRandom(7_000_000),
+      readBarrier: async () => {},
+      leader: () => ({ deployQueue: this.#deployQueue }),
+    }),
   ) as unknown as ClusterApi;
   readonly #stopTicks = new Map<string, number>();
   #loops = this.#start();
