@@ -3,6 +3,7 @@ import { appendFileSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "
 import { open as openFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import * as fc from "fast-check";
 import { systemClock } from "../../src/base/clock.ts";
 import { streamChunkBytes } from "../../src/base/young-garbage.ts";
 import { buffersMax } from "../../src/runtime/logs/search/chunk-buffers.ts";
@@ -65,6 +66,56 @@ describe("the search of a log", () => {
           assert.deepEqual(await texts({ ...range, search, tail }), tail ? want.slice(-tail) : []);
       }
     }
+  });
+
+  it("gives the lines around the matches that grep gives, across files and chunks", async function () {
+    this.timeout(120_000);
+    const drawn = fc.record({
+      // The number of ordinary lines before each match. Long runs of them fill whole chunks.
+      gaps: fc.array(fc.oneof(fc.nat(6), fc.nat(400)), { maxLength: 12 }),
+      context: fc.record({ before: fc.oneof(fc.nat(4), fc.nat(100)), after: fc.nat(4) }),
+      tail: fc.option(fc.integer({ min: 1, max: 5 }), { nil: undefined }),
+      pattern: fc.constantFrom("needle", "ne+dle"),
+      cuts: fc.tuple(fc.nat(500), fc.nat(500)),
+      stderr: fc.boolean(),
+      isUnfinished: fc.boolean(),
+    });
+    const property = fc.asyncProperty(drawn, async (given) => {
+      const { gaps, context, tail, pattern, cuts, stderr, isUnfinished } = given;
+      const words = [...gaps.flatMap((gap) => [...Array(gap).fill("hay"), "needle"]), "hay", "hay"];
+      const written = words
+        .slice(0, words.length - (gaps.length % 3))
+        .map((word, n, { length }) => ({
+          text: `${n} ${word} ${"-".repeat(n % 3 === 0 ? 5_000 : 0)}`,
+          stream: n % 4 === 1 ? "stdout" : "stderr",
+          isOpen: isUnfinished && n === length - 1,
+        }));
+      const records = written.map(({ text, stream, isOpen }, n) =>
+        n % 50 === 7 && !isOpen
+          ? record(n, text.slice(0, 4), `${stream} P`) + record(n, text.slice(4), `${stream} F`)
+          : record(n, text, `${stream} ${isOpen ? "P" : "F"}`),
+      );
+      const bounds = [0, cuts[0], cuts[0] + cuts[1], Infinity];
+      for (const [index, name] of [".1", ".2", ""].entries())
+        writeFileSync(path + name, records.slice(bounds[index], bounds[index + 1]).join(""));
+      const all = written.filter(({ stream }) => !stderr || stream === "stderr");
+      const matches = all
+        .flatMap(({ text }, at) => (text.includes("needle") ? at : []))
+        .slice(-(tail ?? 0));
+      const want = all.flatMap(({ text }, at) =>
+        matches.some((match) => at >= match - context.before && at <= match + context.after)
+          ? `${matches.includes(at) ? ":" : "-"}${text.split(" ")[0]}`
+          : [],
+      );
+      const ended = new AbortController();
+      const search = searches.open(pattern, ended.signal, context);
+      const got = await Array.fromAsync(
+        lines({ search, stderr, ...(tail && { tail }) }),
+        ({ data, isContext }) => `${isContext ? "-" : ":"}${String(data).split(" ")[0]}`,
+      ).finally(() => ended.abort());
+      assert.deepEqual(got, want);
+    });
+    await fc.assert(property, { numRuns: 60 });
   });
 
   it("finds a word across the parts of a long line, and after damage", async () => {

@@ -12,6 +12,8 @@ export interface LogLineJson {
   readonly Text: string;
   /** The same in Base64, if the line is not valid UTF-8. */
   readonly Bytes?: string;
+  /** The line does not match `grep`, and was asked for with `before` or `after`. */
+  readonly IsContext?: true;
 }
 
 /** The last line of a log that is incomplete. */

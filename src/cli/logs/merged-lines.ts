@@ -30,7 +30,7 @@ export async function* mergedLines(
   target: LogTarget,
   flags: LogFilterFlags,
 ): AsyncGenerator<LogLineJson> {
-  const { tail, since = 0, until, grep } = parseLogFilter(flags, session.now());
+  const { tail, since = 0, until, ...search } = parseLogFilter(flags, session.now());
   const isOver = () => session.interrupted.aborted || session.now() / 1000 > (until ?? Infinity);
   const seen = new SeenLines(tail !== "all");
   let problem: unknown;
@@ -47,7 +47,7 @@ export async function* mergedLines(
     tail: Number(tail) === 0 ? 1 : tail,
     since,
     until,
-    grep,
+    ...search,
   });
   for await (const line of sortedByTime(linesUntilError(past, onProblem, warn))) {
     if (session.interrupted.aborted) return;
@@ -59,7 +59,7 @@ export async function* mergedLines(
     problem = undefined;
     const isLast = await target.hasEnded?.();
     const { sinceSeconds, isNew } = seen.resume();
-    const query = { follow: 1, since: Math.max(since, sinceSeconds), until, grep };
+    const query = { follow: 1, since: Math.max(since, sinceSeconds), until, ...search };
     const lines = await withRetry(session, () => request(session, target, query));
     for await (const line of linesUntilError(lines, onProblem, warn)) {
       if (!isNew(line)) continue;
@@ -87,7 +87,7 @@ async function request(
     ...query,
     signal: AbortSignal.any([interrupted]),
   });
-  requireGrepSupport(query.grep, body);
+  requireGrepSupport(query, body);
   if (body.headers["content-type"]?.includes("json")) return jsonLines(body);
   body.destroy();
   // dockerd ignores the parameter `json`.

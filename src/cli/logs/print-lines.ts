@@ -43,7 +43,7 @@ export async function printLines(
     const label = escapeControl(`${shortTask}@${Node}`);
     width = Math.max(width, label.length);
     const time = flags.timestamps ? `${line.Time} ` : "";
-    const head = flags.raw ? time : `${time}${label.padEnd(width)} | `;
+    const head = flags.raw ? time : `${time}${label.padEnd(width)} ${line.IsContext ? "-" : "|"} `;
     // `Bytes` is set for a line that is not valid UTF-8.
     if (line.Bytes === undefined) return `${head}${line.Text}\n`;
     return Buffer.concat([Buffer.from(head), Buffer.from(line.Bytes, "base64"), Buffer.of(0x0a)]);

@@ -43,7 +43,7 @@ export async function copyLogs(
     ...(flags.access && { access: 1 }),
   };
   const body = await session.client[kind].logs(id, { ...query, signal: session.interrupted });
-  requireGrepSupport(query.grep, body);
+  requireGrepSupport(query, body);
   showRange(query);
   const outputs = { stdout: new LogOutput(process.stdout), stderr: new LogOutput(process.stderr) };
   try {

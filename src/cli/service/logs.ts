@@ -38,7 +38,9 @@ export async function showLogs(
   if (isRemovedService || options.format) return await printLines(session, source, options);
   const { tasks, tty } = source;
   // TTY output is not framed, so matches could not be distinguished from warnings. Use JSON lines instead.
-  if (tty && options.grep) return await printLines(session, source, options);
+  // Those also tell matches from their context.
+  const hasContext = options.contextLines ?? options.beforeContext ?? options.afterContext;
+  if ((tty && options.grep) || hasContext) return await printLines(session, source, options);
   const { resolve, taskIds, trunc, raw, ...flags } = options;
   let names = resolve ? await objectNames(session) : noNames;
   const tasksById = new Map(tasks.map((task) => [task.ID, task] as const));

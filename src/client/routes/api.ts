@@ -353,6 +353,8 @@ export type LogQuery = Period & {
   tail: string | number;
   service: readonly string[];
   grep: string;
+  before: number;
+  after: number;
 } & LogFlags;
 
 type Strings<Name extends string> = Record<Name, string>;

@@ -32,6 +32,6 @@ export async function followApi({ client, query, socket, signal }: SocketCall): 
   // Use a separate connection. Over ssh the pool is small, and endless streams would exhaust it.
   const options = { headers: { Connection: "close" }, signal };
   const response = await client.forStreaming().stream("GET", path, options);
-  requireGrepSupport(new URLSearchParams(path.split("?")[1]).get("grep"), response);
+  requireGrepSupport(Object.fromEntries(new URLSearchParams(path.split("?")[1])), response);
   await sendAll(socket, response);
 }

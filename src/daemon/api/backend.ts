@@ -223,6 +223,7 @@ async function* serviceLogs(
         follow,
         tail,
         ...(request.pattern && { pattern: request.pattern }),
+        ...(request.context && { context: request.context }),
         since: sinceMs === undefined ? null : toTimestamp(sinceMs),
         until: untilMs === undefined ? null : toTimestamp(untilMs),
       },

@@ -82,7 +82,7 @@ export function nodeContainers(deps: Deps): LocalContainers {
       };
     },
 
-    logs(id, { tail, sinceMs, untilMs, pattern, ...options }) {
+    logs(id, { tail, sinceMs, untilMs, pattern, context, ...options }) {
       if (runtime.spec(id).log?.driver === "none") {
         throw new ClusterError(
           "UNIMPLEMENTED",
@@ -91,7 +91,9 @@ export function nodeContainers(deps: Deps): LocalContainers {
       }
       return runtime.logLines(id, {
         ...options,
-        ...(pattern && { search: runtime.containerLogs.searches.open(pattern, options.signal) }),
+        ...(pattern && {
+          search: runtime.containerLogs.searches.open(pattern, options.signal, context),
+        }),
         ...(tail < 0 ? {} : { tail }),
         ...defined({ sinceMs, untilMs }),
       });

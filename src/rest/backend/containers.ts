@@ -1,4 +1,5 @@
 import type { Readable } from "node:stream";
+import type { MatchContext } from "../../api/syntax/log-pattern.ts";
 import type {
   ContainerConfig,
   ContainerLimits,
@@ -163,6 +164,7 @@ export interface ContainerLogEntry {
 export interface ContainerLogOptions {
   /** Only the lines that match this, which `checkLogPattern` has accepted. */
   readonly pattern?: string;
+  readonly context?: MatchContext;
   readonly follow: boolean;
   /** Number of lines from the end; -1 = all. */
   readonly tail: number;

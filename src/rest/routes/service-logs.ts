@@ -1,5 +1,4 @@
 import { isUtf8 } from "node:buffer";
-import { searchedHeader } from "../../api/syntax/log-pattern.ts";
 import type { LogLineJson } from "../../api/wire/log-line.ts";
 import type { LogMessage } from "../../gen/skep/LogMessage.ts";
 import type { Backend, ServiceLogsRequest } from "../backend.ts";
@@ -14,6 +13,7 @@ import {
   outputType,
   withErrorLine,
 } from "../streams.ts";
+import { readLogSearch } from "./log-search.ts";
 
 export interface LogSubject
   extends Pick<
@@ -25,7 +25,7 @@ export interface LogSubject
 }
 
 /**
- * Serves the logs of a service, task, stack or run. The parameters `kept` (include removed tasks), `json` and `grep` are not
+ * Serves the logs of a service, task, stack or run. The parameters `kept` (include removed tasks) and `json` are not
  * part of Docker's API.
  */
 export async function serviceLogsReply(
@@ -36,10 +36,7 @@ export async function serviceLogsReply(
 ): Promise<Reply> {
   const { query, signal } = request;
   const streams = queryStreams(query);
-  const pattern = query.get("grep");
-  if (pattern) await backend.node.checkLogPattern(pattern);
-  // The header tells the client that the lines are filtered already.
-  const headers = pattern ? { [searchedHeader]: "1" } : {};
+  const { options: search, headers } = await readLogSearch(query, backend.node);
   const { stack } = subject;
   const withKept =
     subject.withKept ?? (!subject.accessLogOf && (stack !== undefined || queryFlag(query, "kept")));
@@ -53,7 +50,7 @@ export async function serviceLogsReply(
     {
       ...subject,
       ...(withKept && { withKept }),
-      ...(pattern && { pattern }),
+      ...search,
       ...streams,
       follow: queryFlag(query, "follow"),
       tail: queryTail(query),
@@ -75,7 +72,7 @@ export async function serviceLogsReply(
 }
 
 async function* jsonLines(messages: AsyncIterable<LogMessage>) {
-  for await (const { context, timestamp, stream: name, data, warning } of messages) {
+  for await (const { context, timestamp, stream: name, data, warning, isContext } of messages) {
     if (warning) {
       yield jsonLine({ warning });
       continue;
@@ -92,6 +89,7 @@ async function* jsonLines(messages: AsyncIterable<LogMessage>) {
       NodeID: nodeId,
       Stream: name === "STDERR" ? "stderr" : "stdout",
       Text: bytes.toString(),
+      ...(isContext && { IsContext: true }),
       ...(!isUtf8(bytes) && { Bytes: bytes.toString("base64") }),
     } satisfies LogLineJson);
   }

@@ -5,6 +5,8 @@ export interface LogEntry {
   readonly nanos: number;
   readonly stream: "stdout" | "stderr";
   readonly data: Uint8Array;
+  /** A search returns the line only because it is next to a match. */
+  readonly isContext?: boolean;
 }
 
 const space = 0x20;

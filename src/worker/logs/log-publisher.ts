@@ -29,7 +29,7 @@ const keepaliveMs = 2_000;
 type Upload = UploadCall<PublishLogsMessageInput, PublishLogsResponse>;
 type Source = Pick<LogOwner, "serviceId" | "taskId" | "taskName">;
 type Read = (options: LineOptions) => AsyncIterable<LogEntry> | Iterable<LogEntry>;
-/** Sends one log, and resolves with the number of its lines. */
+/** Sends one log, and resolves with the number of its lines that count for `tail`. */
 type Send = (source: Source, read: Read) => Promise<number>;
 
 export interface AccessLogs {
@@ -139,12 +139,12 @@ export class LogPublisher {
   ): Promise<undefined> {
     const done = new AbortController();
     const signal = AbortSignal.any([closed, done.signal]);
-    const { pattern = "", since, until, tail = -1 } = subscription.options ?? {};
+    const { pattern = "", context, since, until, tail = -1 } = subscription.options ?? {};
     try {
       // A negative `tail` means all lines. A plain tail needs no search, since reading from the end is faster.
       const isSearch = pattern || until || (since && tail < 0);
       const { searches } = this.#deps.runtime.containerLogs;
-      const search = isSearch ? searches.open(pattern, signal) : undefined;
+      const search = isSearch ? searches.open(pattern, signal, context ?? undefined) : undefined;
       if (search) this.#sendKeepalives(search, subscription.id, upload, signal).catch(() => {});
       const send: Send = (owner, read) =>
         this.#send((range) => read({ ...range, search }), owner, subscription, upload, signal);
@@ -273,14 +273,15 @@ export class LogPublisher {
       bytes = 0;
       if (messages.length > 0) await upload.write({ subscriptionId: id, messages });
     };
-    for await (const { atMs, nanos, stream, data } of entries) {
-      count += 1;
+    for await (const { atMs, nanos, stream, data, isContext } of entries) {
+      if (!isContext) count += 1;
       bytes += data.length;
       batch.push({
         context,
         timestamp: { seconds: Math.floor(atMs / 1000), nanos },
         stream: stream === "stdout" ? "STDOUT" : "STDERR",
         data: Buffer.from(data),
+        ...(isContext && { isContext }),
       });
       const isFull = batch.length >= messagesPerPushMax || bytes >= bytesPerPushMax;
       if (isFull || options?.follow === true) await flush();

@@ -106,6 +106,12 @@ describe("the console's service page, terminal and stack editor", function () {
     await page.getByLabel("Regex").check();
     await page.getByLabel("Filter the log").fill("^17$");
     await see("broken.1 17");
+    await page.getByLabel("Lines around each match").selectOption("2");
+    await see("broken.1 19");
+    assert.equal(await page.locator(".log > div").count(), 5);
+    assert.equal(await page.locator(".log mark").innerText(), "17");
+    await see("1 line matches.");
+    await assertAccessible(page, "log-context");
     await page.getByLabel("Filter the log").fill("(");
     await see(/invalid pattern/);
     await page.getByLabel("Filter the log").fill("absent");

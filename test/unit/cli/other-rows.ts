@@ -66,6 +66,9 @@ const logChoice: BadFlagTable = {
   ...logTimes,
   "--tail": tail,
   "--grep": [bad("--grep", "x".repeat(501), "at most 500 characters")],
+  "--after-context": [bad("--after-context", "101", "from 0 to 100")],
+  "--before-context": [bad("--before-context", "-1", "from 0 to 100")],
+  "--context-lines": [bad("--context-lines", "3", "needs --grep")],
 };
 const receiver: BadFlagTable = { "--receiver": [bad("--receiver", "a/b", "a name such as")] };
 const input = [

@@ -3,7 +3,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { logPattern } from "../../../api/syntax/log-pattern.ts";
 import { localTime, zoneName } from "../../../client/text/local-time.ts";
 import { Card, ErrorNotice } from "../components/page.tsx";
-import { type LogLine, tailPerTask } from "./log-buffer.ts";
+import { type LogLine, linesMax, tailPerTask } from "./log-buffer.ts";
 import { type LogSource, type LogState, type LogViewQuery, useLog } from "./use-log.ts";
 
 /** In follow mode only this many lines are rendered, because a busy log replaces them all on every update. */
@@ -12,6 +12,7 @@ const followedLinesMax = 200;
 const debounceMs = 400;
 /** Scrolling further than this from the end pauses following. */
 const followTolerancePx = 8;
+const contextChoices = [0, 2, 5, 10, 30];
 
 interface Props {
   readonly title: string;
@@ -31,10 +32,19 @@ export function Logs({ title, source, taskCount, names, range }: Props) {
   const [isLiteral, setLiteral] = useState(true);
   const typed = logPattern(filter, { isLiteral, ignoresCase: true }) || undefined;
   const grep = useDebounced(typed);
-  const query = { tail, grep, since: range?.since, until: range?.until };
+  const [context, setContext] = useState(0);
+  const around = (grep && context) || undefined;
+  const query = {
+    tail,
+    grep,
+    before: around,
+    after: around,
+    since: range?.since,
+    until: range?.until,
+  };
   const log = useLog(source, query);
   const [pausedLines, setPausedLines] = useState<readonly LogLine[]>();
-  useEffect(() => setPausedLines(undefined), [typed, grep, query.since, query.until]);
+  useEffect(() => setPausedLines(undefined), [typed, grep, around, query.since, query.until]);
   const { lines } = log;
   const shown = pausedLines ?? lines.slice(-followedLinesMax);
   const view = useRef<HTMLDivElement>(null);
@@ -58,6 +68,19 @@ export function Logs({ title, source, taskCount, names, range }: Props) {
       <label>
         <input type="checkbox" checked={!isLiteral} onChange={() => setLiteral(!isLiteral)} /> Regex
       </label>
+      {typed && (
+        <select
+          aria-label="Lines around each match"
+          value={context}
+          onChange={(event) => setContext(Number(event.currentTarget.value))}
+        >
+          {contextChoices.map((count) => (
+            <option key={count} value={count}>
+              {count === 0 ? "Only matches" : `${count} lines around`}
+            </option>
+          ))}
+        </select>
+      )}
       <label>
         <input
           type="checkbox"
@@ -94,7 +117,7 @@ export function Logs({ title, source, taskCount, names, range }: Props) {
             <span class="muted" title={`${line.Time} ${line.Stream}`}>
               {timeOf(Date.parse(line.Time))} {names?.get(line.TaskID) ?? defaultTaskName(line)}
             </span>{" "}
-            {line.Text}
+            {around && !line.IsContext ? <mark>{line.Text}</mark> : line.Text}
           </div>
         ))}
         {shown.length === 0 && <div class="muted">{emptyText(log, query)}</div>}
@@ -129,7 +152,9 @@ function emptyText({ isReading, error }: LogState, { grep, since }: LogViewQuery
 
 function extentText({ isReading, lines }: LogState, { grep, tail }: LogViewQuery): string {
   if (isReading) return "The nodes are still reading.";
-  if (lines.length >= tail) return "Earlier lines may be left out; narrow the time or the search.";
+  const { length } = lines.filter(({ IsContext }) => !IsContext);
+  if (length >= tail || lines.length >= linesMax)
+    return "Earlier lines may be left out; narrow the time or the search.";
   if (!grep) return "";
-  return lines.length === 1 ? "1 line matches." : `${lines.length} lines match.`;
+  return length === 1 ? "1 line matches." : `${length} lines match.`;
 }

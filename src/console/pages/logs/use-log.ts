@@ -14,6 +14,9 @@ export type LogSource = Ref<"services" | "tasks" | "stacks">;
 export interface LogViewQuery {
   readonly tail: number;
   readonly grep: string | undefined;
+  /** The lines around each match. */
+  readonly before: number | undefined;
+  readonly after: number | undefined;
   readonly since: number | undefined;
   readonly until: number | undefined;
 }
@@ -29,7 +32,7 @@ const initialState: LogState = { lines: [], error: undefined, isReading: true };
 
 /** Loads the existing lines, then follows the log until the range ends. Starts over after an interruption. */
 export function useLog({ kind, id }: LogSource, options: LogViewQuery): LogState {
-  const { tail, grep, since, until } = options;
+  const { tail, grep, before, after, since, until } = options;
   const [state, setState] = useState(initialState);
   useEffect(() => {
     const closed = new AbortController();
@@ -44,7 +47,7 @@ export function useLog({ kind, id }: LogSource, options: LogViewQuery): LogState
     const draw = (more: Partial<LogState> = {}): void => {
       const updates = dirtyBuffer && { lines: dirtyBuffer.lines(), error: dirtyBuffer.error };
       dirtyBuffer = undefined;
-      if (!closed.signal.aborted) setState((before) => ({ ...before, ...updates, ...more }));
+      if (!closed.signal.aborted) setState((shown) => ({ ...shown, ...updates, ...more }));
     };
     const read = async (signal: AbortSignal): Promise<void> => {
       const buffer = new LogBuffer();
@@ -87,6 +90,6 @@ export function useLog({ kind, id }: LogSource, options: LogViewQuery): LogState
       clearInterval(drawing);
       clearTimeout(timer);
     };
-  }, [kind, id, tail, grep, since, until]);
+  }, [kind, id, tail, grep, before, after, since, until]);
   return state;
 }

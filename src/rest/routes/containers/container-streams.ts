@@ -1,4 +1,3 @@
-import { searchedHeader } from "../../../api/syntax/log-pattern.ts";
 import { sleep } from "../../../base/clock.ts";
 import type {
   ContainerData,
@@ -13,18 +12,18 @@ import { empty, type Reply, stream } from "../../http/reply.ts";
 import { param, type RestContext, type RestRequest } from "../../http/request.ts";
 import { frame, logTimestamp, outputType, withErrorLine } from "../../streams.ts";
 import { statsJson } from "../../translate/containers/stats.ts";
+import { readLogSearch } from "../log-search.ts";
 import { emitContainerEvent } from "./container-event.ts";
 import { serveStdio } from "./serve-stdio.ts";
 
-/** GET /containers/{id}/logs. The parameter `grep` is not part of Docker's API. */
+/** GET /containers/{id}/logs */
 export async function logs(request: RestRequest, context: RestContext): Promise<Reply> {
   const { query, signal } = request;
   const container = await findContainer(context, param(request, "id"));
   const streams = queryStreams(query);
-  const pattern = query.get("grep");
-  if (pattern) await context.backend.node.checkLogPattern(pattern);
+  const { options: search, headers } = await readLogSearch(query, context.backend.node);
   const entries = context.backend.node.containers.logs(container.id, {
-    ...(pattern && { pattern }),
+    ...search,
     follow: queryFlag(query, "follow") && ["running", "paused"].includes(container.state),
     tail: queryTail(query),
     sinceMs: queryTimeMs(query, "since"),
@@ -38,8 +37,7 @@ export async function logs(request: RestRequest, context: RestContext): Promise<
     (text) => frame("system-error", Buffer.from(`Error grabbing logs: ${text}\n`)),
     signal,
   );
-  const reply = stream(outputType(request, container.tty), chunks);
-  return pattern ? { ...reply, headers: { [searchedHeader]: "1" } } : reply;
+  return { ...stream(outputType(request, container.tty), chunks), headers };
 }
 
 /** GET /containers/{id}/stats: one sample each second, or a single one with `?stream=0` */

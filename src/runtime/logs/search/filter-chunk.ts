@@ -1,6 +1,8 @@
 import { isAscii } from "node:buffer";
+import type { MatchContext } from "../../../api/syntax/log-pattern.ts";
 import type { LogEntry } from "../log-parser.ts";
 import type { ChunkBuffers } from "./chunk-buffers.ts";
+import { admitLine, type ContextWindow, emptyWindow } from "./context-window.ts";
 
 /** A longer line is searched in parts of this size, and is output starting at the first matching part. */
 const lineBytesMax = 2 ** 20;
@@ -43,13 +45,17 @@ export interface ChunkFilterJob extends Criteria {
   /** Complete log records. Undefined at the end of the log, which flushes the partial lines. */
   readonly chunk: Uint8Array | undefined;
   readonly partialLines: PartialLines;
+  readonly context?: MatchContext | undefined;
+  readonly window?: ContextWindow<Line> | undefined;
   readonly onlyCounts: boolean;
 }
 
 export interface ChunkFilterResult {
   readonly lines: Line[];
+  /** The number of matches. */
   readonly count: number;
   readonly partialLines: PartialLines;
+  readonly window: ContextWindow<Line>;
 }
 
 export interface SkipJob extends Criteria {
@@ -60,6 +66,7 @@ export interface SkipJob extends Criteria {
 /** Filters the chunks of one search. */
 export interface ChunkFilter {
   readonly hasPattern: boolean;
+  readonly context?: MatchContext | undefined;
   readonly buffers: ChunkBuffers;
   filterChunk(job: ChunkFilterJob): Promise<ChunkFilterResult>;
   /** Resolves with the offset at which filtering must resume (`skip-chunks.ts`). */
@@ -67,19 +74,27 @@ export interface ChunkFilter {
 }
 
 /**
- * Returns the matching lines that end in a chunk. Every line's timestamp is checked, because the clock may have jumped.
+ * Returns the matching lines that end in a chunk, with their context. Every line's timestamp is checked, because the
+ * clock may have jumped.
  */
 export function filterChunk(job: ChunkFilterJob, pattern?: Pattern): ChunkFilterResult {
   const { matches, prefilters } = pattern ?? {};
-  const { chunk, streams, sinceMs, untilMs } = job;
-  const found = { lines: [] as Line[], count: 0, partialLines: { ...job.partialLines } };
+  const { chunk, streams, sinceMs, untilMs, context, onlyCounts } = job;
+  const window = job.window ? structuredClone(job.window) : emptyWindow<Line>();
+  const found = { lines: [] as Line[], count: 0, partialLines: { ...job.partialLines }, window };
   const emitIfMatching = (line: Line, ending: string, isAsciiOnly = false): boolean => {
     if (line.atMs < sinceMs || line.atMs > untilMs || !streams.includes(line.stream)) return false;
-    if (matches && !line.hasMatched && !matches(isAsciiOnly ? line.bytes : decoded(line)))
-      return false;
-    found.count += 1;
-    if (!job.onlyCounts) found.lines.push({ ...line, bytes: line.bytes + ending });
-    return true;
+    const isMatch =
+      !matches || line.hasMatched || matches(isAsciiOnly ? line.bytes : decoded(line));
+    // An unfinished part of a very long line is no line of its own.
+    const isNeighbour = context && (ending !== "" || chunk === undefined);
+    if (!isMatch && !isNeighbour) return false;
+    if (isMatch) found.count += 1;
+    const whole = { ...line, bytes: line.bytes + ending };
+    // While matches are only counted, the window holds the latest lines, whether or not they match.
+    if (context) found.lines.push(...admitLine(window, context, whole, isMatch && !onlyCounts));
+    else if (!onlyCounts) found.lines.push(whole);
+    return isMatch;
   };
   if (chunk === undefined) {
     for (const line of Object.values(job.partialLines)) if (line?.bytes) emitIfMatching(line, "");
@@ -91,7 +106,11 @@ export function filterChunk(job: ChunkFilterJob, pattern?: Pattern): ChunkFilter
   const skipToCandidate = (offset: number): number => {
     // While a line is unfinished, any record may continue it, so none can be skipped.
     const hasPartialLine = found.partialLines.stdout || found.partialLines.stderr;
-    return nextCandidate && !hasPartialLine ? nextCandidate(offset) : offset;
+    if (!nextCandidate || hasPartialLine) return offset;
+    if (!context) return nextCandidate(offset);
+    // A record of a stream that is left out would take the place of a line of context.
+    if (window.afterLeft > 0 || streams.length < 2) return offset;
+    return recordsBefore(text, nextCandidate(offset), context.before, offset);
   };
   forEachRecord(text, skipToCandidate, (part, isEnd) => {
     const start = found.partialLines[part.stream];
@@ -105,6 +124,14 @@ export function filterChunk(job: ChunkFilterJob, pattern?: Pattern): ChunkFilter
     }
   });
   return found;
+}
+
+/** The offset of the record that is `count` records before the one at `end`, but not less than `start`. */
+function recordsBefore(text: string, end: number, count: number, start: number): number {
+  let offset = end;
+  for (let left = count; left > 0 && offset > start; left -= 1)
+    offset = offset < 2 ? 0 : text.lastIndexOf("\n", offset - 2) + 1;
+  return offset;
 }
 
 function decoded({ bytes }: Line): string {

@@ -1,6 +1,6 @@
 import { extname } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import { patternLengthMax } from "../../../api/syntax/log-pattern.ts";
+import { type MatchContext, patternLengthMax } from "../../../api/syntax/log-pattern.ts";
 import { CallThread } from "../../../base/async/call-thread.ts";
 import { ClusterError } from "../../../base/errors.ts";
 import { ChunkBuffers } from "./chunk-buffers.ts";
@@ -41,7 +41,7 @@ export class LogSearches {
   }
 
   /** The search lasts until `signal` is aborted. "" matches all lines. Throws RESOURCE_EXHAUSTED. */
-  open(pattern: string, signal: AbortSignal): LogSearch {
+  open(pattern: string, signal: AbortSignal, context?: MatchContext): LogSearch {
     signal.throwIfAborted();
     const thread = pattern === "" ? undefined : this.#takeThread(signal);
     const jobs = { begun: 0, done: 0, doneAtLastCheck: 0 };
@@ -55,6 +55,7 @@ export class LogSearches {
     }
     return {
       hasPattern: thread !== undefined,
+      context,
       buffers: new ChunkBuffers(),
       // "sift" runs `filterChunk` in the thread.
       filterChunk: (job) =>

@@ -5,6 +5,7 @@ import { LogFiles } from "../log-files.ts";
 import type { LogEntry } from "../log-parser.ts";
 import { ChangeSignal, type LogOptions, type LogSource } from "../log-reader.ts";
 import { findTail } from "../log-tail.ts";
+import { type ContextWindow, emptyWindow } from "./context-window.ts";
 import type {
   ChunkFilter,
   ChunkFilterResult,
@@ -23,6 +24,7 @@ interface ScanPosition {
   readonly fd: number | undefined;
   readonly offset: number;
   readonly partialLines: PartialLines;
+  readonly window: ContextWindow<Line>;
 }
 
 /** A part of the log, and the number of its matches. */
@@ -45,8 +47,9 @@ export async function* searchLog(
     files.openNewest();
     files.openRotated();
     if (tail === 0) await scan.skipAll();
+    else if (tail !== undefined && filter.context) await scan.seekLastMatches(tail, !follow);
     else if (tail !== undefined) yield* scan.lastMatches(tail, !follow);
-    if (tail !== undefined && !follow) return;
+    if (tail !== undefined && !follow && (tail === 0 || !filter.context)) return;
     while (!signal?.aborted) {
       if (changes?.failure !== undefined) throw changes.failure;
       // Checked before reading, so that the last pass starts after the container's exit.
@@ -74,6 +77,7 @@ class Scan {
     fd: undefined,
     offset: 0,
     partialLines: { stdout: undefined, stderr: undefined },
+    window: emptyWindow(),
   };
 
   constructor(files: LogFiles, options: LogOptions, filter: ChunkFilter) {
@@ -131,6 +135,15 @@ class Scan {
     yield* rest;
   }
 
+  /** Moves to where reading on yields the last `count` matches. Their context may be in segments without a match. */
+  async seekLastMatches(count: number, withUnfinished: boolean): Promise<void> {
+    const { segments, total } = await this.#findLastSegments(count);
+    const unfinished = withUnfinished ? (await this.#filterChunk(undefined, true)).count : 0;
+    const from = segments[0]?.from ?? this.#position;
+    const surplus = Math.max(0, total + unfinished - count);
+    this.#position = { ...from, window: { ...from.window, surplus } };
+  }
+
   async #findLastSegments(count: number): Promise<{ segments: Segment[]; total: number }> {
     const segments: Segment[] = [];
     let current: Segment = { from: this.#position, count: 0 };
@@ -159,7 +172,7 @@ class Scan {
     const buffer = await this.#filter.buffers.acquire();
     this.#buffer = buffer;
     for (;;) {
-      const { fd = -1, offset, partialLines } = this.#position;
+      const { fd = -1, offset } = this.#position;
       // Checked before reading: the end of a file is final only if the file had been replaced before.
       const isNewest = fd === this.#files.newest;
       const { bytesRead } = this.#files.all.includes(fd)
@@ -176,6 +189,7 @@ class Scan {
           fd,
           offset: offset + (completeBytes || bytesRead),
           partialLines: found.partialLines,
+          window: found.window,
         };
         if (found.count === 0 && bytesRead === streamChunkBytes) await this.#skipChunks(fd);
         return found;
@@ -183,7 +197,7 @@ class Scan {
       const { all } = this.#files;
       if (isNewest || all.length === 0) break;
       // Move on to the next file. If `fd` is not among the open files, as at the start, that is the oldest one.
-      this.#position = { fd: all[all.indexOf(fd) + 1], offset: 0, partialLines };
+      this.#position = { ...this.#position, fd: all[all.indexOf(fd) + 1], offset: 0 };
     }
     this.release();
     return undefined;
@@ -193,8 +207,9 @@ class Scan {
   async #skipChunks(fd: number): Promise<void> {
     const { offset, partialLines } = this.#position;
     if (partialLines.stdout || partialLines.stderr || !this.#files.all.includes(fd)) return;
+    if (this.#filter.context) return; // The skipped lines may be the context of a match.
     const skippedTo = await this.#filter.skipChunks({ ...this.#criteria, fd, offset });
-    this.#position = { fd, offset: skippedTo, partialLines };
+    this.#position = { ...this.#position, offset: skippedTo };
   }
 
   #filterChunk(chunk: Uint8Array | undefined, onlyCounts: boolean): Promise<ChunkFilterResult> {
@@ -202,11 +217,19 @@ class Scan {
       ...this.#criteria,
       chunk,
       partialLines: this.#position.partialLines,
+      context: this.#filter.context,
+      window: this.#position.window,
       onlyCounts,
     });
   }
 }
 
-function entryOf({ atMs, nanos, stream, bytes }: Line): LogEntry {
-  return { atMs, nanos, stream, data: Buffer.from(bytes, "latin1") };
+function entryOf({ atMs, nanos, stream, bytes, isContext }: Line): LogEntry {
+  return {
+    atMs,
+    nanos,
+    stream,
+    data: Buffer.from(bytes, "latin1"),
+    ...(isContext && { isContext }),
+  };
 }
