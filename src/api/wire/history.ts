@@ -45,7 +45,7 @@ export interface TimeSeriesResponseJson {
 }
 
 export type JournalKind =
-  "release" | "change" | "restore" | "failure" | "job" | "node" | "election" | "problem";
+  "release" | "change" | "backup" | "restore" | "failure" | "job" | "node" | "election" | "problem";
 
 export interface JournalEntryJson {
   readonly Time: number;

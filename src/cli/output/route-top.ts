@@ -1,3 +1,4 @@
+import { recentSeconds } from "../../api/syntax/routes/top-limits.ts";
 import type { RequestRowJson, RouteTopJson } from "../../api/wire/route.ts";
 import { zonedTime } from "../../client/text/local-time.ts";
 import { formatTable } from "../../client/text/table.ts";
@@ -47,14 +48,20 @@ function routesTable({ Routes }: RouteTopJson): string {
   return omitted > 0 ? `${table}\nand ${omitted} more` : table;
 }
 
-function summary({ Total, Seconds, IsSampled }: RouteTopJson, nowMs: number): string {
-  const since = `since ${zonedTime(nowMs - 1_000 * Seconds)}`;
+function summary(top: RouteTopJson, nowMs: number): string {
+  const { Total, Seconds, EndSeconds = 0, IsSampled } = top;
+  const [start, end] = [Seconds, EndSeconds].map((age) => zonedTime(nowMs - 1_000 * age));
+  const since = EndSeconds > 0 ? `from ${start} until ${end}` : `since ${start}`;
   if (Total.Requests === 0) return `No request ${since}.`;
   const parts = `${Total.Errors} with 5xx, ${Total.Unanswered} without an answer, ${Total.Limited} limited, ${Total.Refused} refused`;
   const note = IsSampled
     ? "\nThe traffic was heavy, so the counts are estimates from a sample."
     : "";
-  return `${Total.Requests} request${Total.Requests === 1 ? "" : "s"} ${since}: ${parts}.${note}`;
+  const coarse =
+    Seconds > recentSeconds
+      ? "\nThe range is widened to whole periods of 10 minutes. Clients are known only for the last hour."
+      : "";
+  return `${Total.Requests} request${Total.Requests === 1 ? "" : "s"} ${since}: ${parts}.${note}${coarse}`;
 }
 
 function list(

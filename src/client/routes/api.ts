@@ -233,7 +233,10 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
   };
   readonly routes = {
     list: this.at("/routes").get<RouteListJson, Filtered & Flags<"traffic">>,
-    top: this.at("/routes/top").get<RouteTopJson, { name: string; seconds: number; limit: number }>,
+    top: this.at("/routes/top").get<
+      RouteTopJson,
+      { name: string; seconds: number; until: number; limit: number }
+    >,
     startMaintenance: this.at("/routes/maintenance").send<void, MaintenanceJson, Strings<"names">>,
     endMaintenance: this.at("/routes/maintenance").delete<void, Strings<"names">>,
   };

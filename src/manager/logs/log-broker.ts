@@ -211,6 +211,8 @@ export class LogBroker {
   #requestLogs(subscription: Subscription, nodeId: string): void {
     if (subscription.publishing.has(nodeId) || subscription.missing.has(nodeId)) return;
     if (subscription.asked.has(nodeId) && !subscription.isFollowing) return;
+    // The tasks of a removed node stay in the store for a while, but their logs have gone with it.
+    if (this.#deps.store.view().get("node", nodeId) === undefined) return;
     const queue = this.#listeners.get(nodeId);
     const { id, request } = subscription;
     if (queue?.push({ id, selector: request.selector, options: request.options }) === true) {

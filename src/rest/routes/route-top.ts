@@ -1,6 +1,6 @@
 import { routeName } from "../../api/syntax/routes/route-text.ts";
 import { routesAt } from "../../api/syntax/routes/routes-at.ts";
-import { topLimits } from "../../api/syntax/routes/top-limits.ts";
+import { recentSeconds, topLimits } from "../../api/syntax/routes/top-limits.ts";
 import type { RequestCountsJson, RouteTopJson } from "../../api/wire/route.ts";
 import { must } from "../../base/assert.ts";
 import { isClusterError } from "../../base/errors.ts";
@@ -11,10 +11,11 @@ import type { RouteTop } from "../../gen/skep/RouteTop.ts";
 import { emptyRow, rankings, topRows } from "../../platform/sites/model/request-rows.ts";
 import type { ClusterApi } from "../backend/cluster-api.ts";
 import { badRequest, notFound } from "../http/http-error.ts";
-import { queryInteger } from "../http/query.ts";
+import { queryInteger, queryTimeMs } from "../http/query.ts";
 import { ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest } from "../http/request.ts";
 import { trafficJson } from "../translate/cluster/metrics.ts";
+import { olderLeaderError } from "./older-leader.ts";
 import { pollUntilComplete } from "./until-complete.ts";
 
 const nameLengthMax = 600;
@@ -28,14 +29,19 @@ export async function routeTop(
     queryBoundedInteger(query, "seconds"),
     queryBoundedInteger(query, "limit"),
   ];
+  const untilMs = queryTimeMs(query, "until") ?? Infinity;
+  const endSeconds = Math.max(0, Math.round((clock.now() - untilMs) / 1_000));
+  if (endSeconds >= seconds)
+    throw badRequest(`invalid until: it must be within the last ${seconds} seconds`);
   const listed = await findRoutes(backend.cluster, query.get("name") ?? "");
   const routes = listed.map((route) => ({
     serviceId: route.serviceId,
     route: listedRouteName(route),
   }));
-  const topRequest = { id: newId(random), routes, seconds };
+  const topRequest = { id: newId(random), routes, seconds, endSeconds };
   const poll = () => backend.cluster.getRouteTop(topRequest);
-  const { top, warnings } = await pollUntilComplete(poll, clock, signal);
+  const { top, warnings, hasRange } = await pollUntilComplete(poll, clock, signal);
+  if (!hasRange && (endSeconds > 0 || seconds > recentSeconds)) throw olderLeaderError();
   return ok({
     Routes: listed.map((route) => ({
       Route: listedRouteName(route),
@@ -43,6 +49,7 @@ export async function routeTop(
       Traffic: route.traffic ? trafficJson(route.traffic) : null,
     })),
     Seconds: seconds,
+    EndSeconds: endSeconds,
     ...listsJson(top, limit),
     Warnings: warnings,
   } satisfies RouteTopJson);

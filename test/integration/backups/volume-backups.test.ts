@@ -60,6 +60,12 @@ describe("backups of volumes", function () {
     mark("first");
     assert.match(await volume("backup", "data"), /backup \w{8} shows .* paused for \d/);
     const { ID } = must((await site.backups())[0], "a backup");
+    assert.match(
+      (await site.manager.skep("timeline", "db")).stdout,
+      new RegExp(
+        `Volume data was backed up as ${ID.slice(0, 8)}, which paused its containers for \\d`,
+      ),
+    );
     const dump = (name: string) =>
       plainRestic(site.repository, site.passwordFile, "dump", ID, `/_data/${name}`);
     const [a, z] = [(await dump("a")).length, (await dump("z")).length];

@@ -207,7 +207,10 @@ describe("the events in the life of a host", function () {
       /volume rows .*no node can take it[\s\S]*No host was rebooted/,
     );
     await skep(h(2).daemon, "node", "update", "--label-add=disk=ssd", "h2");
-    assert.match(await run(0, "node retire h1"), /h4 will take the vote[\s\S]*h1 is retired/);
+    assert.match(
+      await run(0, "node retire h1"),
+      /These logs go with h1[\s\S]*h4 will take the vote[\s\S]*h1 is retired/,
+    );
     assert.equal(await standing(), "h2 manager active disk, h3 manager active, h4 manager active");
     assert.equal((await swarmInfo(h(1).daemon)).LocalNodeState, "inactive");
     assert.match(await run(0, "service exec db cat /rows/1"), /^kept$/m);

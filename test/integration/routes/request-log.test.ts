@@ -3,9 +3,11 @@ import { once } from "node:events";
 import { Agent, createServer, type RequestOptions, request, type Server } from "node:http";
 import { connect as connectHttp2, constants } from "node:http2";
 import { connect } from "node:net";
+import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { systemClock } from "../../../src/base/clock.ts";
 import { bindInNamespace } from "../../../src/base/kernel/namespace-socket.ts";
+import { silentLogger } from "../../../src/base/log.ts";
 import type { RequestRow } from "../../../src/gen/skep/RequestRow.ts";
 import type { RouteCount } from "../../../src/gen/skep/RouteCount.ts";
 import { addOutcomes, noOutcomes } from "../../../src/platform/sites/model/route-outcomes.ts";
@@ -15,6 +17,7 @@ import {
   parseAccessLine,
 } from "../../../src/platform/sites/worker/proxy/plans/access-log.ts";
 import { quotaCommand } from "../../../src/platform/sites/worker/proxy/plans/request-log.ts";
+import { PathHistory } from "../../../src/platform/sites/worker/traffic/path-history.ts";
 import { RouteWatch } from "../../../src/platform/sites/worker/traffic/requests/route-watch.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { haproxyVersions } from "../../support/routes/haproxy-programs.ts";
@@ -107,6 +110,11 @@ for (const version of haproxyVersions) {
       watch = new RouteWatch({
         clock: systemClock,
         sinceMs: 0,
+        history: new PathHistory({
+          folder: join(host.stateDir, "paths"),
+          clock: systemClock,
+          log: silentLogger,
+        }),
         routes: () => proxy.assigned,
         proxy: () => ({
           socketPath: proxy.socketPath,

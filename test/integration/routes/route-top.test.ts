@@ -114,4 +114,21 @@ describe("the requests of single routes", function () {
     await skep(node, "service", "update", "-d", "--route-add=shop.test:80,errors=off", "web");
     await until("its end", waitMs, async () => !(await problems()).includes("is failing"), 250);
   });
+
+  it("keep their paths when the daemons restart, and can be asked for by time", async () => {
+    clearInterval(load);
+    for (const daemon of [worker, node]) {
+      await daemon.stop();
+      await daemon.start();
+    }
+    const week = () => node.skep("route", "top", "--since=6d", "shop.test");
+    const bothNodes = /(lacks the earlier clients.*){2}/s;
+    await until("both nodes", waitMs, async () => bothNodes.test((await week()).stderr), 500);
+    const { stdout } = await week();
+    assert.match(stdout, /SLOWEST PATHS.*\n(.+\n)?GET \/report\/\* +\d+ +\d{4}ms/);
+    assert.match(stdout, /FAILING PATHS.*\nGET \/broken /);
+    assert.doesNotMatch(stdout, /CLIENTS/);
+    const earlier = await skep(node, "route", "top", "--since=6d", "--until=1h", "shop.test");
+    assert.match(earlier, /No request from .* until /);
+  });
 });

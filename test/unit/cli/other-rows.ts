@@ -535,7 +535,8 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
   "route top": {
     rest: ["shop.test"],
     rows: {
-      "--since": [bad("--since", "soon", time), bad("--since", "2h", "in the last hour")],
+      "--since": [bad("--since", "soon", time), bad("--since", "8d", "in the last week")],
+      "--until": [bad("--until", "soon", time), bad("--until", "8d", "in the last week")],
       "--limit": [bad("--limit", "0", "from 1 to 50"), bad("--limit", "51", "from 1 to 50")],
       "--format": [bad("--format", "yaml", "table or json")],
     },

@@ -1,7 +1,9 @@
 import { drainLabel } from "../../../api/syntax/drain-label.ts";
+import { collectorIn } from "../../../api/syntax/log-collector.ts";
 import type { ClusterVolumeJson } from "../../../api/wire/cluster-volume.ts";
 import type { NodeJson } from "../../../api/wire/node.ts";
 import { errorMessage } from "../../../base/errors.ts";
+import { encodeFilters } from "../../../client/routes/filters.ts";
 import { waitUntilEmpty } from "../../../operations/nodes/await-drain.ts";
 import { readLeavingVolumes } from "../../../operations/nodes/leaving-volumes.ts";
 import { warnOfLocalData } from "../../../operations/nodes/local-data.ts";
@@ -33,6 +35,7 @@ import {
 import { desiredManagerCount, originalNodeSpec } from "../progress-labels.ts";
 import { isNodeHealthy, nodeDisplayName } from "../upgrade-order.ts";
 import { forecastNodeLoss, gracefulShutdownRisks } from "./forecast.ts";
+import { leavingLogsText } from "./leaving-logs.ts";
 import {
   retirementBlockers,
   retirementQuorumProblem,
@@ -126,6 +129,7 @@ async function planRetirement(
   for (const text of [...blockers, ...gracefulShutdownRisks(loss).map(riskText)])
     userSession.warn(text);
   if (node.Status.State !== "down") await warnOfLocalData(userSession, node.ID, name);
+  userSession.print(await describeLeavingLogs(userSession, node));
 
   const successors =
     originalNodeSpec(node.Spec).Role === "manager"
@@ -140,6 +144,17 @@ async function planRetirement(
       `This command talks to ${name}, and cannot log in to another manager.\nName one with --host, or another login with --ssh-user.`,
     );
   return { session, node, host, others, successors, isForced };
+}
+
+async function describeLeavingLogs({ client }: Session, node: NodeJson): Promise<string> {
+  const [tasks, services, swarm] = await Promise.all([
+    client.tasks.list({ filters: encodeFilters({ node: [node.ID] }) }),
+    client.services.list(),
+    client.swarm.inspect(),
+  ]);
+  const facts = { name: nodeDisplayName(node), isDown: node.Status.State === "down" };
+  const hasCollector = collectorIn(swarm.Spec.Labels) !== undefined;
+  return leavingLogsText(facts, tasks, services, hasCollector);
 }
 
 /** Throws if the swarm would lose quorum without `node`. Resolves with the other nodes. */

@@ -95,6 +95,14 @@ export type JournalEvent =
       /** Set for an automatic restore: the period whose writes the backup lacks. */
       readonly missing?: { readonly fromMs: number; readonly untilMs: number };
     }
+  // The end of a backup. The time of one that has succeeded is the moment that it has captured, which ends its pause.
+  | {
+      readonly type: "backup";
+      readonly backup: string;
+      /** For how long the volume's containers were frozen. */
+      readonly pauseMs: number;
+      readonly error?: string | undefined;
+    }
   // The start or the cancellation of an automatic restore. Its success or failure is a "transfer".
   | {
       readonly type: "auto-restore";

@@ -1,5 +1,6 @@
 import { topLimits } from "../../../api/syntax/routes/top-limits.ts";
 import type { RequestRow } from "../../../gen/skep/RequestRow.ts";
+import type { RouteRef } from "../../../gen/skep/RouteRef.ts";
 import type { RouteTop } from "../../../gen/skep/RouteTop.ts";
 
 /** The number of rows retained and reported per ranking. */
@@ -17,6 +18,11 @@ export const rankings = {
   failing: ({ errors, unanswered, clientErrors }) =>
     errors + unanswered + clientErrors / (1 + clientErrors),
 } satisfies Record<string, Ranking>;
+
+/** Includes the service id, so that a service that takes over a route cannot see the previous service's requests. */
+export function routeKeyOf({ serviceId, route }: RouteRef): string {
+  return `${serviceId} ${route}`;
+}
 
 export function emptyRow(name: string): RequestRow {
   return {

@@ -17,6 +17,7 @@ const kinds: Readonly<Record<JournalEvent["type"], JournalKind>> = {
   spec: "change",
   autoscale: "change",
   "stack-expired": "change",
+  backup: "backup",
   transfer: "restore",
   "auto-restore": "restore",
   "swarm-restored": "restore",
@@ -101,6 +102,12 @@ function textOf({ fact, stack, services: [service] = [], node, volume }: Entry):
       const [from, until] = [fact.missing.fromMs, fact.missing.untilMs].map(utcTimeText);
       return `Volume ${volume} was ${done}: the writes on ${fact.from} from ${from} to ${until} are missing`;
     }
+    case "backup": {
+      const pause = fact.pauseMs > 0 ? `paused its containers for ${pauseText(fact.pauseMs)}` : "";
+      if (fact.error === undefined)
+        return `Volume ${volume} was backed up as ${fact.backup.slice(0, 8)}, ${pause ? `which ${pause}` : "without a pause"}`;
+      return `The backup of volume ${volume} ${pause && `${pause}, and `}failed: ${fact.error}`;
+    }
     case "auto-restore":
       return fact.step === "begun"
         ? `Skep began to restore volume ${volume} on ${node} to ${utcTimeText(fact.backupMs)}, after the loss of node ${fact.from}`
@@ -125,6 +132,10 @@ function textOf({ fact, stack, services: [service] = [], node, volume }: Entry):
       if (fact.lastedMs === undefined) return `A problem began: ${fact.text}`;
       return `A problem was over after ${durationText(fact.lastedMs)}: ${clausesOf(fact.text)[0]}`;
   }
+}
+
+function pauseText(ms: number): string {
+  return ms < 1_000 ? `${ms}ms` : `${(ms / 1_000).toFixed(1)}s`;
 }
 
 function releaseText(fact: Extract<JournalEvent, { type: "release-begun" }>): string {

@@ -10,7 +10,7 @@ import { Handoff } from "../../../../src/manager/logs/handoff.ts";
 import { LogBroker } from "../../../../src/manager/logs/log-broker.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
 import { messageCodec } from "../../../../src/rpc/load-proto.ts";
-import { aTask } from "../../../support/fakes/builders.ts";
+import { aNode, aTask } from "../../../support/fakes/builders.ts";
 import { settle } from "../../../support/fakes/fake-clock.ts";
 import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
@@ -37,6 +37,7 @@ describe("the log broker", () => {
 
   beforeEach(() => {
     memory = createMemoryStore();
+    memory.seed("node", ...["node1", "node2", "node3"].map((id) => aNode({ id })));
     memory.seed("task", aTask(), aTask({ id: "task2", nodeId: "node2" }));
     broker = new LogBroker({ store: memory.store, clock: memory.clock, random: seededRandom(3) });
     aborts = [];
@@ -122,6 +123,16 @@ describe("the log broker", () => {
     );
   });
 
+  it("misses nothing of a node that was removed", async () => {
+    await memory.store.update((tx) => tx.remove("node", "node2"));
+    const one = listen("node1");
+    const reader = subscribe(false);
+    await settle();
+    await broker.publish("node1", messages(one.told[0]?.id, "node1", "a"));
+    await settle();
+    assert.deepEqual([reader.lines, reader.result.end], [["a"], "ended"]);
+  });
+
   it("waits for a node that says that it is still searching", async () => {
     const [one, two] = [listen("node1"), listen("node2")];
     const reader = subscribe(false, undefined, { pattern: "a" });
@@ -167,7 +178,7 @@ describe("the log broker", () => {
     await memory.clock.run(10_001);
     assert.match(
       String(reader.result.end),
-      /node node1 is not available, node node2 is not available/,
+      /node node1 is not available.*, node node2 is not available/,
     );
   });
 

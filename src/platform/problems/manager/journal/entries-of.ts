@@ -10,7 +10,7 @@ import { type Entry, type JournalEvent, type NodeChange, removalId } from "../..
 import { releaseEntries } from "./release-entries.ts";
 import { runEntries } from "./run-entries.ts";
 import { failureEntries, serviceWriteEntries } from "./service-entries.ts";
-import { fencingEntries, transferEntries } from "./volume-entries.ts";
+import { backupEntries, fencingEntries, transferEntries } from "./volume-entries.ts";
 
 /** Derives journal entries from one Raft log entry. `view` is the state after applying it, and `atMs` is its time. */
 export function* journalEntriesOf(
@@ -42,7 +42,9 @@ export function* journalEntriesOf(
     } else if (event.table === "release") {
       if (!event.object.isTransient) yield* releaseEntries(event.object, event.previous);
     } else if (event.table === "volume") {
-      if (event.previous) yield* transferEntries(view, event.object, event.previous, stamp);
+      if (!event.previous) continue;
+      yield* transferEntries(view, event.object, event.previous, stamp);
+      yield* backupEntries(view, event.object, event.previous, stamp);
     } else if (event.table === "cluster" && event.previous) {
       // Each restore from a backup puts a new id first.
       if (event.object.restoreIds[0] !== event.previous.restoreIds[0])

@@ -53,7 +53,7 @@ export function mayMatch({ stack, service }: JournalSearch): (rowId: string) => 
 /** Whether this kind of entry can occur every minute, automatically or from a script. */
 export function isRoutine({ fact }: Entry): boolean {
   if (fact.type === "request") return fact.isAccess === true;
-  return ["failure", "run", "autoscale", "problem"].includes(fact.type);
+  return ["failure", "run", "autoscale", "problem", "backup"].includes(fact.type);
 }
 
 /** The grouping key that an entry shares with its repeats. */
@@ -63,6 +63,9 @@ export function topicOf({ fact, services, node, volume, user }: Entry): string {
   const topic = (...parts: unknown[]) => JSON.stringify([fact.type, services, volume, ...parts]);
   if (fact.type === "failure") return topic(stripIds(fact.cause));
   if (fact.type === "run") return topic(stripIds(fact.error));
+  // A series shows the pause of its first backup, so pauses of different lengths are not collapsed.
+  if (fact.type === "backup")
+    return topic(stripIds(fact.error), Math.ceil(Math.log2(1 + fact.pauseMs / 1_000)));
   // Only the entry for a problem's end has `lastedMs`, so starts and ends get different topics.
   if (fact.type === "problem") return topic(fact.problemId, fact.lastedMs === undefined);
   if (fact.type === "problem-changed") return topic(fact.text);

@@ -28,6 +28,35 @@ export function* transferEntries(
     yield { ...about(volume.transfer), id: `${id}/begun`, fact: stepOf(volume.transfer, "begun") };
 }
 
+/** The entry for a backup that has succeeded, has failed, or could not begin. */
+export function backupEntries(
+  view: StoreView,
+  volume: Volume,
+  { backups: before }: Volume,
+  { id, atMs }: Pick<Entry, "id" | "atMs">,
+): Entry[] {
+  if (!volume.backups) return [];
+  const { result, failures, error, triedAt, pausedMs = 0 } = volume.backups;
+  const entryOf = (timeMs: number, fact: JournalEvent): Entry => ({
+    ...aboutVolume(view, volume),
+    node: before?.run ? hostOf(view, before.run.nodeId) : volume.home?.hostname,
+    id: `${id}/backup`,
+    atMs: timeMs,
+    fact,
+  });
+  if (failures > (before?.failures ?? 0)) {
+    // `pausedMs` is the sum over a backup's attempts.
+    const pauseMs = Math.max(0, pausedMs - (before?.pausedMs ?? 0));
+    return [entryOf(atMs, { type: "backup", backup: "", pauseMs, error })];
+  }
+  // Without a run, a check of the repository has only corrected which backup is the last.
+  if (!result || !before?.run || result.snapshotId === before.result?.snapshotId) return [];
+  // The time of capture is by the node's clock.
+  const capturedMs = Math.min(atMs, Math.max(timestampMs(triedAt), timestampMs(result.at)));
+  const { snapshotId: backup, pauseMs } = result;
+  return [entryOf(capturedMs, { type: "backup", backup, pauseMs })];
+}
+
 /** The entry for a task that its node has fenced. The node can report that only once it reaches a leader again. */
 export function fencingEntries(
   view: StoreView,

@@ -9,6 +9,7 @@ import type { RunningProxy } from "../proxy/proxy-deps.ts";
 import { AccessLogFiles } from "./access-log-files.ts";
 import { AccessLogTap } from "./access-log-tap.ts";
 import { Ejector } from "./ejection/ejector.ts";
+import { PathHistory } from "./path-history.ts";
 import type { RouteWatch } from "./requests/route-watch.ts";
 import { RouteProber, type RouteProberDeps } from "./route-prober.ts";
 import { TrafficMeter, type TrafficMeterDeps } from "./traffic-meter.ts";
@@ -30,6 +31,7 @@ export class NodeTraffic {
   readonly accessLogs: AccessLogFiles;
   readonly #deps: NodeTrafficDeps;
   readonly #tap: AccessLogTap;
+  readonly #history: PathHistory;
   /** Undefined until the first complete assignment set. */
   #routes: AssignmentSet["route"] | undefined;
   readonly #startedAtMs: number;
@@ -46,6 +48,7 @@ export class NodeTraffic {
     this.prober = new RouteProber(deps, (probe) => this.meter.send({ probes: [probe] }));
     const folder = join(stateDir, "access-logs");
     this.accessLogs = new AccessLogFiles({ folder, fileBytes: logFileBytes, clock, log });
+    this.#history = new PathHistory({ folder: join(stateDir, "route-paths"), clock, log });
     const isKnown = (serviceId: string): boolean => this.#routes?.has(serviceId) === true;
     this.#tap = new AccessLogTap({ files: this.accessLogs, isKnown, clock });
   }
@@ -70,12 +73,14 @@ export class NodeTraffic {
   /** This node's part of `skep route top`. */
   async top(request: RouteTopOrder): Promise<RouteTopReport> {
     const uptimeSeconds = Math.ceil((this.#deps.clock.monotonic() - this.#startedAtMs) / 1_000);
-    return { top: (await this.#watch?.top(request)) ?? null, uptimeSeconds };
+    const historySeconds = Math.ceil((await this.#history.ageMs()) / 1_000);
+    return { top: (await this.#watch?.top(request)) ?? null, uptimeSeconds, historySeconds };
   }
 
-  stop(): void {
+  async stop(): Promise<void> {
     this.prober.follow(undefined);
     this.#stopPolling();
+    await this.#history.stop();
   }
 
   #startPolling(): void {
@@ -87,6 +92,7 @@ export class NodeTraffic {
         if (this.#timer === undefined) return; // Polling was stopped during the import.
         this.#watch ??= new loaded.RouteWatch({
           ...deps,
+          history: this.#history,
           onRequest: () => this.meter.noteRequest(),
           onDropped: ({ serviceId, route }, request) => {
             if (!this.#routes?.get(serviceId)?.hasAccessLog) return;

@@ -126,9 +126,9 @@ function redactPath(base64: string): string {
     .replace(/[^/]+/g, (part) => (looksLikeId(part) ? "*" : part));
 }
 
-/** Matches numbers, email addresses, and long segments with many digits or capitals. */
+/** Matches numbers, email addresses, long segments with many digits or capitals, and very long words. */
 function looksLikeId(part: string): boolean {
-  if (/^\d+$|.(@|%40)[a-z]/i.test(part)) return true;
+  if (/^\d+$|.(@|%40)[a-z]|[a-z\d]{28}/i.test(part)) return true;
   if (part.length < 8) return false;
   const plain = part.replace(/%[\da-f]{2}/gi, "");
   const countOf = (pattern: RegExp) => plain.match(pattern)?.length ?? 0;

@@ -2,7 +2,8 @@ import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { type Clock, sleep } from "../../../../../base/clock.ts";
 import type { RouteRef } from "../../../../../gen/skep/RouteRef.ts";
 import type { RouteTop } from "../../../../../gen/skep/RouteTop.ts";
-import { emptyRow, RequestRows, rankedMax } from "../../../model/request-rows.ts";
+import { emptyRow, RequestRows, rankedMax, routeKeyOf } from "../../../model/request-rows.ts";
+import type { PathHistory, RouteTops } from "../path-history.ts";
 import type { SampledRequest } from "./read-requests.ts";
 
 const minuteMs = 60_000;
@@ -18,20 +19,29 @@ const rowsPerRanking = {
   merged: 8 * rankedMax,
 };
 
-type Tops = [route: string, top: RouteTop][];
+/** A period, by how many seconds ago it begins and ends. */
+export interface Range {
+  readonly seconds: number;
+  readonly endSeconds?: number | undefined;
+}
 
-/** In-memory request statistics by client and path for the last hour on this node, in one-minute buckets. */
+/**
+ * In-memory request statistics by client and path for the last hour on this node, in one-minute buckets. Each closed
+ * bucket also goes to the history on disk.
+ */
 export class RecentRequests {
   readonly #clock: Clock;
-  /** `Tops` as compressed JSON, which takes a tenth of the memory. */
-  #closedBuckets: { readonly endMs: number; readonly packed: Uint8Array }[] = [];
+  readonly #history: Pick<PathHistory, "add">;
+  /** `RouteTops` as compressed JSON, which takes a tenth of the memory. */
+  #closedBuckets: { startMs: number; endMs: number; packed: Uint8Array }[] = [];
   readonly #currentBucket = new Map<string, RequestRows>();
   #startMs = 0;
   #lastMs = 0;
   #growth = 0;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, history: Pick<PathHistory, "add">) {
     this.#clock = clock;
+    this.#history = history;
   }
 
   /** The number of rows in the current bucket, and the compressed size of the earlier ones. */
@@ -45,7 +55,7 @@ export class RecentRequests {
   add(route: RouteRef, request: SampledRequest): void {
     this.#lastMs = this.#clock.monotonic();
     if (this.#currentBucket.size === 0) this.#startMs = this.#lastMs;
-    const key = keyOf(route);
+    const key = routeKeyOf(route);
     const rows = this.#currentBucket.get(key) ?? new RequestRows();
     this.#currentBucket.set(key, rows);
     this.#growth -= rows.size;
@@ -58,37 +68,61 @@ export class RecentRequests {
   rotate(): void {
     const nowMs = this.#clock.monotonic();
     while (nowMs - (this.#closedBuckets[0]?.endMs ?? nowMs) > hourMs) this.#closedBuckets.shift();
-    if (this.#currentBucket.size === 0 || nowMs - this.#startMs < minuteMs) return;
+    if (nowMs - this.#startMs >= minuteMs) this.closeBucket();
+  }
+
+  closeBucket(): void {
+    if (this.#currentBucket.size === 0) return;
     this.#trim(rowsPerRanking.closedBucket);
+    const tops = this.#tops();
     // The copy frees zlib's larger buffer.
-    const packed = new Uint8Array(deflateRawSync(JSON.stringify(this.#tops()), { level: 1 }));
-    this.#closedBuckets.push({ endMs: this.#lastMs, packed });
+    const packed = new Uint8Array(deflateRawSync(JSON.stringify(tops), { level: 1 }));
+    this.#closedBuckets.push({ startMs: this.#startMs, endMs: this.#lastMs, packed });
+    this.#history.add(
+      Math.floor(this.#clock.now() - this.#clock.monotonic() + this.#startMs),
+      tops,
+    );
     this.#currentBucket.clear();
   }
 
-  /** Ranks the routes' requests from all buckets that overlap the last `seconds`, plus the `waiting` requests. */
+  /** Ranks the routes' requests from all buckets that overlap the range, plus the `waiting` requests. */
   async top(
     routes: readonly RouteRef[],
-    seconds: number,
+    range: Range,
     waiting: readonly SampledRequest[],
   ): Promise<RouteTop> {
-    const fromMs = this.#clock.monotonic() - 1_000 * seconds;
-    const routeKeys = new Set(routes.map(keyOf));
+    const routeKeys = new Set(routes.map(routeKeyOf));
     const sum = new RequestRows();
-    const merge = (tops: Tops): void => {
+    sum.merge(this.unsaved(routes, range, waiting));
+    for (const { packed } of this.#closedBuckets.filter((bucket) =>
+      this.#overlaps(bucket, range),
+    )) {
+      await sleep(this.#clock, 0); // Yield to the event loop.
+      const tops: RouteTops = JSON.parse(inflateRawSync(packed).toString());
       for (const [key, top] of tops) if (routeKeys.has(key)) sum.merge(top);
       if (sum.size > growthMax) sum.trim(rowsPerRanking.merged);
-    };
-    for (const request of waiting) addRequest(sum, request);
-    if (this.#lastMs >= fromMs) merge(this.#tops());
-    for (const { packed } of this.#closedBuckets.filter(({ endMs }) => endMs >= fromMs)) {
-      await sleep(this.#clock, 0); // Yield to the event loop.
-      merge(JSON.parse(inflateRawSync(packed).toString()));
     }
     return sum.trim(rankedMax).top();
   }
 
-  #tops(): Tops {
+  /** The part of `top` that the history lacks. */
+  unsaved(routes: readonly RouteRef[], range: Range, waiting: readonly SampledRequest[]): RouteTop {
+    const sum = new RequestRows();
+    for (const request of waiting) addRequest(sum, request);
+    if (!this.#overlaps({ startMs: this.#startMs, endMs: this.#lastMs }, range)) return sum.top();
+    for (const key of new Set(routes.map(routeKeyOf))) {
+      const rows = this.#currentBucket.get(key);
+      if (rows) sum.merge(rows.top());
+    }
+    return sum.top();
+  }
+
+  #overlaps(bucket: { startMs: number; endMs: number }, { seconds, endSeconds = 0 }: Range) {
+    const nowMs = this.#clock.monotonic();
+    return bucket.endMs >= nowMs - 1_000 * seconds && bucket.startMs <= nowMs - 1_000 * endSeconds;
+  }
+
+  #tops(): RouteTops {
     return [...this.#currentBucket].map(([key, rows]) => [key, rows.top()]);
   }
 
@@ -100,11 +134,6 @@ export class RecentRequests {
       if (this.size.rows <= retainedRowsMax) return;
     }
   }
-}
-
-/** Includes the service id, so that a service that takes over a route cannot see the previous service's clients. */
-function keyOf({ serviceId, route }: RouteRef): string {
-  return `${serviceId} ${route}`;
 }
 
 function addRequest(

@@ -1,10 +1,12 @@
 import { routeName } from "../../../../../api/syntax/routes/route-text.ts";
+import { recentSeconds } from "../../../../../api/syntax/routes/top-limits.ts";
 import type { Clock } from "../../../../../base/clock.ts";
 import type { RouteCount } from "../../../../../gen/skep/RouteCount.ts";
 import type { RouteRef } from "../../../../../gen/skep/RouteRef.ts";
 import type { RouteTop } from "../../../../../gen/skep/RouteTop.ts";
 import type { RouteTopOrder } from "../../../../../gen/skep/RouteTopOrder.ts";
 import type { AssignmentSet } from "../../../../../worker/agent/assignment-set.ts";
+import { RequestRows, rankedMax, routeKeyOf } from "../../../model/request-rows.ts";
 import { rankRoutes } from "../../../model/route-precedence.ts";
 import {
   keyOfRoute,
@@ -14,6 +16,7 @@ import {
   waitingCommand,
 } from "../../proxy/plans/request-log.ts";
 import type { RunningProxy } from "../../proxy/proxy-deps.ts";
+import type { PathHistory } from "../path-history.ts";
 import { DroppedRequests } from "./dropped-requests.ts";
 import { readUnanswered, readWaiting, type SampledRequest } from "./read-requests.ts";
 import { RecentRequests } from "./recent-requests.ts";
@@ -34,6 +37,7 @@ export interface RouteWatchDeps {
   readonly sinceMs: number;
   readonly routes: () => AssignmentSet["route"] | undefined;
   readonly proxy: () => Pick<RunningProxy, "ask" | "socketPath" | "tcpCounters"> | undefined;
+  readonly history: PathHistory;
   readonly onRequest?: () => void;
   /** Called for requests that a task dropped, which the proxy does not log. */
   readonly onDropped?: (route: RouteRef, request: SampledRequest) => void;
@@ -52,6 +56,7 @@ export class RouteWatch {
   readonly #tap: RequestTap;
   readonly #counts = new RouteCounts();
   readonly #recent: RecentRequests;
+  readonly #startedAtMs: number;
   #assigned: AssignmentSet["route"] | undefined;
   #byKey = new Map<string, WatchedRoute>();
   #lines = 0;
@@ -64,7 +69,9 @@ export class RouteWatch {
 
   constructor(deps: RouteWatchDeps) {
     this.#deps = deps;
-    this.#recent = new RecentRequests(deps.clock);
+    this.#recent = new RecentRequests(deps.clock, deps.history);
+    this.#startedAtMs = deps.clock.monotonic();
+    deps.history.begin();
     this.#tap = new RequestTap(deps.clock, deps.sinceMs, (request) => this.#add(request));
     this.#polledAtMs = deps.clock.monotonic();
   }
@@ -88,16 +95,28 @@ export class RouteWatch {
     if (isSet) this.#quota = { value, socketPath: proxy.socketPath };
   }
 
-  async top({ routes, seconds }: Omit<RouteTopOrder, "id">): Promise<RouteTop> {
+  /** The paths come from memory if that covers the range, and otherwise from the coarser history. */
+  async top({ routes, seconds, endSeconds = 0 }: Omit<RouteTopOrder, "id">): Promise<RouteTop> {
+    const { clock, history } = this.#deps;
     const keys = routes.flatMap(({ serviceId, route }) =>
       this.#routes().get(keyOfRoute(route))?.serviceId === serviceId ? keyOfRoute(route) : [],
     );
-    const waiting = await this.#waiting(new Map(keys.map((key) => [key, unansweredMs])));
-    return await this.#recent.top(routes, seconds, waiting);
+    const thresholds = new Map(keys.map((key) => [key, unansweredMs]));
+    const waiting = endSeconds > 0 ? [] : await this.#waiting(thresholds);
+    const recent = await this.#recent.top(routes, { seconds, endSeconds }, waiting);
+    const watchedMs = clock.monotonic() - this.#startedAtMs;
+    const neededMs = Math.min(1_000 * seconds, await history.ageMs());
+    if (seconds <= recentSeconds && neededMs <= watchedMs) return recent;
+    const [sinceMs, untilMs] = [clock.now() - 1_000 * seconds, clock.now() - 1_000 * endSeconds];
+    const sum = new RequestRows();
+    sum.merge(this.#recent.unsaved(routes, { seconds, endSeconds }, waiting));
+    sum.merge(await history.top(new Set(routes.map(routeKeyOf)), sinceMs, untilMs));
+    return { ...sum.trim(rankedMax).top(), clients: recent.clients };
   }
 
   stop(): void {
     this.#tap.close();
+    this.#recent.closeBucket();
   }
 
   #add(request: SampledRequest): void {

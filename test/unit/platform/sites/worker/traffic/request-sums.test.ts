@@ -74,7 +74,9 @@ describe("a sampled request that stands for three", () => {
         weight: 3,
         ...given,
       });
-      const top = await new RecentRequests(new FakeClock()).top([], 60, [request]);
+      const top = await new RecentRequests(new FakeClock(), { add() {} }).top([], { seconds: 60 }, [
+        request,
+      ]);
       having({ paths: [want] })(() => top);
     });
 });

@@ -99,14 +99,14 @@ describe("a node's recent requests", () => {
     recent.rotate();
   };
   const topOf = async (route: typeof busy, seconds: number) => {
-    const top = recent.top([route], seconds, []);
+    const top = recent.top([route], { seconds }, []);
     for (let turn = 0; turn < 10; turn += 1) await clock.advance(1);
     return await top;
   };
 
   beforeEach(() => {
     clock = new FakeClock();
-    recent = new RecentRequests(clock);
+    recent = new RecentRequests(clock, { add() {} });
   });
 
   it("stay small among endless clients and paths, and keep those that matter", async () => {
