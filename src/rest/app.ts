@@ -10,8 +10,8 @@ import type { Random } from "../base/random.ts";
 import { dockerVersion, skepVersion } from "../base/version.ts";
 import { type Audit, serveWithAudit } from "./access/audit.ts";
 import type { Caller } from "./access/caller.ts";
-import { DeployRefusal } from "./access/deploy-refusal.ts";
 import { Gate, type RightSources } from "./access/gate.ts";
+import { RouteRefusal } from "./access/route-refusal.ts";
 import { redactReply } from "./access/values/redact-reply.ts";
 import type { Backend } from "./backend.ts";
 import { DockerDeploys } from "./docker-deploys.ts";
@@ -182,8 +182,8 @@ export class RestApp {
     try {
       context = this.#gate.authorize(caller, route, request, this.#context);
     } catch (error) {
-      if (!(error instanceof DeployRefusal)) throw error;
-      throw await error.withMissingRight(route, request, this.#context.backend.cluster);
+      if (!(error instanceof RouteRefusal)) throw error;
+      throw await error.withStack(request, this.#readingContext(caller));
     }
     const warnings = admitQuery(`${route.method} ${route.pattern}`, request.query);
     const onJson = (body: unknown): void => {

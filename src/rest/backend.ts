@@ -162,7 +162,9 @@ export interface LocalNode {
   /**
    * Returns the function that connects to a task's port, to a debug container, or to a volume's files. Managers only.
    */
-  prepareRelay(request: Omit<ExecCommandInput, "oneOff" | "build" | "openStdin">): StartRun;
+  prepareRelay(
+    request: Omit<ExecCommandInput, "oneOff" | "build" | "openStdin">,
+  ): Promise<StartRun>;
   /** Merged log lines of the requested tasks from all nodes. It ends after the last line unless `follow` is set. */
   serviceLogs(request: ServiceLogsRequest, signal: AbortSignal): AsyncIterable<LogMessage>;
   /** Throws INVALID_ARGUMENT. */

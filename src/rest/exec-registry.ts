@@ -4,6 +4,8 @@ import type { ExecOptions, StdioSession } from "./backend/containers.ts";
 /** An exec instance: a command in a container that is prepared, running or finished. */
 export interface ExecRecord {
   readonly id: string;
+  /** The user who has created it. */
+  readonly owner: string | undefined;
   readonly containerId: string;
   /** Set if the instance was created for a task, whose container may be on another node. */
   readonly taskId?: string;

@@ -2,6 +2,13 @@ import type { ContainerData } from "./backend/containers.ts";
 import { badRequest, notFound } from "./http/http-error.ts";
 import type { RestContext } from "./http/request.ts";
 
+export const taskIdLabel = "com.docker.swarm.task.id";
+
+/** "" for a standalone container, whatever its labels say. */
+export function taskIdOf({ isTask, labels }: ContainerData): string {
+  return (isTask && labels[taskIdLabel]) || "";
+}
+
 /**
  * Finds a container of this node by ID, name or unique ID prefix. Throws status 404, or 400 when the prefix is
  * ambiguous.
@@ -37,5 +44,5 @@ function isRunningTaskWithHostname(
   { hostname, state, labels }: ContainerData,
   ref: string,
 ): boolean {
-  return hostname === ref && state === "running" && "com.docker.swarm.task.id" in labels;
+  return hostname === ref && state === "running" && taskIdLabel in labels;
 }

@@ -108,6 +108,8 @@ export interface NodeMetricsJson extends GroupMetricsJson {
 export interface TaskMetricsJson extends MetricsRowJson {
   readonly ServiceID: string;
   readonly NodeID: string;
+  /** The node's name, for a user who gets no `Nodes`. */
+  readonly Node?: string;
   /** 0 without a limit. */
   readonly LimitCPUs: number;
   readonly LimitMemoryBytes: number;

@@ -194,7 +194,7 @@ export function omittedNote({ OmittedTasks }: ClusterMetricsJson): string {
 function allRows({ Services, Nodes, Tasks }: ClusterMetricsJson, view: View): readonly Row[] {
   if (view !== "tasks") return view === "nodes" ? Nodes : Services;
   const hostnames = new Map(Nodes.map(({ ID, Name }) => [ID, Name]));
-  return Tasks.map((task) => ({ ...task, Node: hostnames.get(task.NodeID) ?? task.NodeID }));
+  return Tasks.map((task) => ({ Node: hostnames.get(task.NodeID) ?? task.NodeID, ...task }));
 }
 
 function numeric(

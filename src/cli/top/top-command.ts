@@ -76,6 +76,10 @@ export function addTopCommand(program: Command, open: OpenSession): void {
       const metrics =
         past?.metrics ?? (await fetchMetrics(session.client, selection, session.interrupted));
       if (metrics === undefined) return; // Interrupted.
+      if (!past && selection.view === "nodes" && metrics.Nodes.length === 0)
+        throw new Error(
+          'the metrics of nodes need the right "read"; "skep top" shows your services',
+        );
       const hasScreen = session.terminal && process.stdin.isTTY && process.env["TERM"] !== "dumb";
       if (!past && hasScreen && options.stream && options.format === undefined) {
         return await showLive(session, selection, metrics);

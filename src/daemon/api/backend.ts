@@ -193,7 +193,7 @@ function createLocalNode(deps: BackendDeps): Omit<LocalNode, "runDiskCommand"> {
       platformOf(swarm).exec({ ...options, taskId, args: [...args], env: [...env], consoleSize }),
     prepareRun: async (service, request) => (stdin, signal) =>
       platformOf(swarm).exec({ ...oneOffCommand(service, request), stdin, signal }),
-    prepareRelay: (request) => (stdin, signal) =>
+    prepareRelay: async (request) => (stdin, signal) =>
       platformOf(swarm).exec({ ...request, stdin, signal }),
     checkLogPattern: (pattern) => host.runtime.containerLogs.searches.check(pattern),
     serviceLogs: (request, signal) => serviceLogs(swarm, request, signal),

@@ -3,12 +3,14 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { WatchMessage } from "../../gen/skep/WatchMessage.ts";
 import { failureKey } from "../../model/memory-kills.ts";
 import { nameOf } from "../../model/object-name.ts";
+import { stackOfSpec } from "../../model/releases.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 
 /** Returns an event for each failure recorded since `before`. Log lines are omitted; `ListFailures` returns those. */
 export function failureEvents(service: Service, before?: Service): WatchMessage[] {
   const known = new Set(before?.failures?.records.map(failureKey));
   const records = service.pendingDelete ? [] : (service.failures?.records ?? []);
+  const stack = stackOfSpec(service.spec);
   return records
     .filter((failure) => !known.has(failureKey(failure)))
     .map((failure) => ({
@@ -26,6 +28,7 @@ export function failureEvents(service: Service, before?: Service): WatchMessage[
         ...(failure.isKill && { kills: String(failure.memoryKills) }),
       },
       time: failure.at,
+      ...(stack && { stack }),
     }));
 }
 

@@ -8,6 +8,7 @@ import type { WatchMessage } from "../../gen/skep/WatchMessage.ts";
 import { shownImageOf } from "../../model/images/followed-tag.ts";
 import { nameOf } from "../../model/object-name.ts";
 import { shownUpdateState } from "../../model/reasons.ts";
+import { stackOfSpec } from "../../model/releases.ts";
 import { timestampMs, toTimestamp } from "../../model/time.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
@@ -149,12 +150,14 @@ export function describeEvent(event: StoreEvent, nowMs: number): WatchMessage | 
   const wasPendingDelete = before !== undefined && isPendingDelete(before);
   if (wasPendingDelete) return undefined; // There was an event when the removal was requested.
   const isRemoval = event.kind === "update" && isPendingDelete(event.object);
+  const stack = event.table === "node" ? "" : stackOfSpec(event.object.spec);
   return {
     action: isRemoval ? "remove" : event.kind,
     object: event.table,
     id: event.object.id,
     attributes: attributesOf(event, isRemoval),
     time: toTimestamp(timeOf(event) || nowMs),
+    ...(stack && { stack }),
   };
 }
 

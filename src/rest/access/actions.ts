@@ -44,7 +44,12 @@ export const actions: Readonly<Record<ActionName, Action>> = {
   "volume.restore": ["POST", "/swarm/volumes/{name}/restore", (c, ref) => c.restoreVolume({ ref })],
   "node.update": ["POST", "/nodes/{id}/update"],
   "node.remove": ["DELETE", "/nodes/{id}"],
-  "task.exec": ["POST", "/tasks/{id}/exec"],
+  // The object is a service. Its tasks are authorized like a one-off command, unless they have an earlier spec.
+  "task.exec": [
+    "POST",
+    "/tasks/{id}/exec",
+    (c, serviceId) => c.startDetachedRun({ oneOff: { serviceId } }),
+  ],
   "swarm.check": ["GET", "/swarm/check"],
 };
 
@@ -58,14 +63,16 @@ export async function allowedActions(
   deployer: Deployer,
   requested: readonly string[],
 ): Promise<string[]> {
-  const { cluster } = stackBackend({ ...backend, cluster: readOnly(backend.cluster) }, deployer);
+  const harmless = { ...backend, cluster: readOnly(backend.cluster) };
   const allowed: string[] = [];
   for (const text of requested) {
     const [name = "", ...rest] = text.split(":");
     if (!Object.hasOwn(actions, name)) continue;
     const [method, pattern, call] = actions[name as ActionName];
-    const scope = scopeAt(levelOf({ method, pattern }), rights);
+    const level = levelOf({ method, pattern });
+    const scope = scopeAt(level, rights);
     if (scope === "none") continue;
+    const { cluster } = stackBackend(harmless, deployer, level === "view" ? "read" : "deploy");
     try {
       if (scope === "stacks") await call?.(cluster, rest.join(":"));
       allowed.push(text);

@@ -23,18 +23,18 @@ export interface AuditEntry extends Pick<Caller, "user" | "via" | "from">, Subje
 /** Records an entry. It never throws. */
 export type Audit = (entry: AuditEntry) => void;
 
-const readOnlyRoutePattern = /\/(resize|wait|dry-run|json)$/;
+const readOnlyRoutePattern = /\/(resize|wait|dry-run|json|queue)$/;
 const lookupMaxMs = 1000;
 
-/** Serves a request, and audits it if it is a write, is refused, or reads data that is restricted to administrators. */
+/** Serves a request, and audits it if it is a write, is refused, or reads a container's files or what needs `admin`. */
 export async function serveWithAudit(
   call: { audit: Audit; caller: Caller; route: Route; request: RestRequest; context: RestContext },
   serve: (request: RestRequest) => Promise<Reply>,
 ): Promise<Reply> {
   const { audit, caller, route, request, context } = call;
   const isWrite = route.method !== "GET" && route.method !== "HEAD";
-  const shouldAudit =
-    (isWrite || levelOf(route) === "admin") && !readOnlyRoutePattern.test(route.pattern);
+  const isSensitive = levelOf(route) === "admin" || route.pattern.endsWith("/archive");
+  const shouldAudit = (isWrite || isSensitive) && !readOnlyRoutePattern.test(route.pattern);
   // A rollback ignores its body.
   const isRollback =
     route.pattern === "/services/{id}/update" &&

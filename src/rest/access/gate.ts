@@ -5,12 +5,13 @@ import { notManagerError } from "../http/http-error.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import { allowedActions } from "./actions.ts";
 import type { Caller } from "./caller.ts";
-import { DeployRefusal } from "./deploy-refusal.ts";
 import { type KnownUsers, ownerOfKey, resolvePermissions } from "./permissions.ts";
-import { missingRightError, Refusal } from "./refusal.ts";
+import { Refusal } from "./refusal.ts";
 import { deployableStacks, type Policy, type Rights } from "./rights.ts";
 import { levelOf, scopeAt } from "./route-levels.ts";
+import { RouteRefusal } from "./route-refusal.ts";
 import { authorizeIntent } from "./stack/authorize-intent.ts";
+import { authorizeExec } from "./stack/authorize-operation.ts";
 import { Deployer } from "./stack/deployer.ts";
 import { stackBackend } from "./stack/stack-backend.ts";
 
@@ -78,17 +79,19 @@ export class Gate {
     const context: RestContext = {
       ...contextWith(rights),
       authorizeIntent: (intent) => authorizeIntent(fullContext.backend.cluster, deployer, intent),
+      async authorizeExec(taskId, options) {
+        const refusal = notManagerError(fullContext.backend.node.swarmState());
+        if (refusal) throw refusal;
+        await authorizeExec(fullContext.backend.cluster, deployer, taskId, options);
+      },
       allowedActions: (requested) =>
         allowedActions(fullContext.backend, rights, deployer, requested),
     };
     const scope = scopeAt(level, rights);
     if (scope === "all") return context;
-    if (scope === "stacks")
-      return { ...context, backend: stackBackend(fullContext.backend, deployer) };
-    const hint = source === "none" ? "; the daemon's access file does not list this name" : "";
-    const action = `call ${request.method} ${request.path}${hint}`;
-    if (level === "deploy") throw new DeployRefusal(user, { rights, source }, action);
-    throw missingRightError(user, { right: level === "admin" ? "admin" : "read", action });
+    if (scope === "none") throw new RouteRefusal(user, { rights, source }, route);
+    const access = level === "view" ? "read" : "deploy";
+    return { ...context, backend: stackBackend(fullContext.backend, deployer, access) };
   }
 
   #readPermissions(caller: Caller, { pattern }: Route, { backend }: RestContext) {

@@ -12,6 +12,8 @@ export interface RequiredRight {
   readonly right: string;
   /** Completes "which is needed to …". */
   readonly action: string;
+  /** Completes "Instead, you can …". */
+  readonly instead?: string | undefined;
 }
 
 /** The requirement for an action that only administrators may take. */
@@ -50,8 +52,12 @@ export function missingRightsError(
       ? `runs: skep user update ${shellQuote(user)} --grant ${shellQuote(granted.join(","))}`
       : `adds this to the line of ${user} in the access file: ${granted.join(", ")}`;
   const lines = [...reasons.values()].slice(0, reasonsMax);
+  const instead = needs.find((need) => need.instead)?.instead;
+  if (instead) lines.push(`Instead, you can ${instead}`);
   if (nonAdminRights.length > 0)
     lines.push(`To allow that, an administrator ${howToGrant(nonAdminRights)}`);
+  const [, stack] = rights.length === 1 ? (/^read=(.*)/.exec(rights.join()) ?? []) : [];
+  if (stack) lines.push(`To allow changes too, the right is "deploy=${stack}"`);
   if (rights.includes("admin"))
     lines.push(
       `"admin" gives root on every node. To grant it, an administrator ${howToGrant(["admin"])}`,

@@ -33,3 +33,8 @@ export function parsePolicy(text: string, file: string): Policy {
 export function deployableStacks(rights: Iterable<string>): string[] {
   return [...rights].flatMap((right) => /^deploy=(.*)/.exec(right)?.[1] ?? []);
 }
+
+/** The stacks that `read=STACK` rights name. A name may end in *. */
+export function readOnlyStacks(rights: Iterable<string>): string[] {
+  return [...rights].flatMap((right) => /^read=(.*)/.exec(right)?.[1] ?? []);
+}

@@ -53,6 +53,8 @@ export interface RestContext {
   readonly isImplicitAdmin?: boolean;
   /** Throws if the caller lacks rights for a planned deploy. Undefined for administrators. */
   readonly authorizeIntent?: (intent: DeployIntent) => Promise<void>;
+  /** Throws if the backend would refuse to start this command in a task. Undefined for administrators. */
+  readonly authorizeExec?: (taskId: string, options: { privileged: boolean }) => Promise<void>;
   /** Filters actions, as in GET /access/actions, by the caller's rights. Undefined for administrators. */
   readonly allowedActions?: (requested: readonly string[]) => Promise<string[]>;
 }

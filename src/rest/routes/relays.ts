@@ -35,7 +35,7 @@ async function debug(request: RestRequest, context: RestContext): Promise<Reply>
   const task = await getTask(context, param(request, "id"));
   checkCanExec(task);
   const debugContainer = { image, args, registryAuth: request.headers["x-registry-auth"] ?? "" };
-  const start = context.backend.node.prepareRelay({
+  const start = await context.backend.node.prepareRelay({
     ...command,
     taskId: task.id,
     debug: debugContainer,
@@ -52,7 +52,7 @@ async function forward(request: RestRequest, context: RestContext): Promise<Repl
   const attachStdin = true;
   return addRun(
     context,
-    context.backend.node.prepareRelay({ taskId: task.id, forwardPort }),
+    await context.backend.node.prepareRelay({ taskId: task.id, forwardPort }),
     attachStdin,
   );
 }
@@ -75,5 +75,9 @@ async function files(request: RestRequest, context: RestContext): Promise<Reply>
     path,
     ...(chosenCopy && { chosenCopy }),
   };
-  return addRun(context, context.backend.node.prepareRelay({ volumeFiles }), isWriteAction(action));
+  return addRun(
+    context,
+    await context.backend.node.prepareRelay({ volumeFiles }),
+    isWriteAction(action),
+  );
 }

@@ -1,4 +1,5 @@
 import { hasNoNetwork } from "../../api/syntax/compose-labels.ts";
+import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { must } from "../../base/assert.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import type { Config } from "../../gen/skep/Config.ts";
@@ -181,7 +182,10 @@ function limitsOf(task: Task): ContainerSpec["resources"] {
 }
 
 function labelsOf(task: Task, spec: TaskContainerSpec, nodeId: string): Record<string, string> {
+  // The label decides who sees the container. `service create` does not copy it from the service.
+  const stack = task.serviceAnnotations?.labels[stackLabel];
   return {
+    ...(stack && { [stackLabel]: stack }),
     ...spec.labels,
     "com.docker.swarm.node.id": nodeId,
     "com.docker.swarm.service.id": task.serviceId,

@@ -104,6 +104,18 @@ describe("the console shows the truth, or says that it cannot", function () {
     await page.unroute("**/api/access/**");
   });
 
+  it("opens a terminal for a deployer in a task of the own stack", async () => {
+    await createService("blog_app", "--label=com.docker.stack.namespace=blog");
+    const deployer = await openAs("ci");
+    await visit(deployer, "services/blog_app");
+    await deployer.getByLabel("Terminal in").click();
+    await deployer.getByLabel("Command", { exact: true }).fill(`sh -c 'echo "sum $((40 + 2))"'`);
+    await button("New session", deployer).click();
+    await see("sum 42", deployer);
+    await deployer.close();
+    await skep(cluster.first, "service", "rm", "blog_app");
+  });
+
   it("tells a deployer which right the metrics of a host need", async () => {
     const deployer = await openAs("ci");
     await visit(deployer, "nodes/h2");

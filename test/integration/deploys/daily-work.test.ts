@@ -176,10 +176,9 @@ describe("the day's work in a project's folder", function () {
       assert.match(await sh(line), /migrate\S*@\S+ \| no such table/);
     const ci = "skep -H ssh://127.0.0.1";
     assert.equal(count(await sh(`${ci} stack logs web`), "is up"), 6);
-    assert.match(await sh(`${ci} stack logs -p blog`, 1), /lacks the right "deploy=blog"/);
+    assert.match(await sh(`${ci} stack logs -p blog`, 1), /lacks the right "read=blog"/);
     assert.match(await sh(`${ci} stack logs blog_migrate`, 1), /no service blog_migrate/);
-    assert.match(await sh(`${ci} service forward db :5432`, 1), /lacks the right "admin"/);
-    assert.match(await sh(`${ci} volume cp data:/ out`, 1), /lacks the right "admin"/);
+    await sh(`${ci} service exec db true; ${ci} volume cp data:/ - >/dev/null`);
     await sh(`${ci} stack stop web; ${ci} stack start`);
   });
 

@@ -200,7 +200,7 @@ describe("the commands for a bad day, by users with roles", function () {
       "verify shop_data",
       "restore shop_data --into blog_data",
     ]) {
-      await refused("guest", `volume ${line}`, /lacks the right "deploy=shop"/);
+      await refused("guest", `volume ${line}`, /lacks the right.*"deploy=shop"/s);
       await refused("reader", `volume ${line}`, /access denied/);
     }
     await refused(
@@ -215,13 +215,13 @@ describe("the commands for a bad day, by users with roles", function () {
     await run("ci", "volume use staging_twice self --empty");
     const copy = `--copy ${(await volume("staging_twice"))?.StaleCopies[0]?.ID}`;
     const restore = `volume restore ${copy} staging_twice --into`;
-    await refused("guest", `${restore} blog_data`, /lacks the right "deploy=staging"/);
+    await refused("guest", `${restore} blog_data`, /lacks the right.*"deploy=staging"/s);
     await refused("reader", `${restore} staging_old`, /access denied/);
     await refused("ci", `${restore} blog_data`, /lacks the right "deploy=blog"/);
     await run("ci", `${restore} staging_old`);
     assert.equal(textOf(inVolume("staging_old", "up/[ä]*/note")), "first");
-    await refused("ci", `volume cp ${copy} staging_twice:/up stale`, /lacks the right "admin"/);
-    await run("root", `volume cp ${copy} staging_twice:/up stale`);
+    await refused("reader", `volume cp ${copy} staging_twice:/up stale`, /"deploy=staging"/);
+    await run("ci", `volume cp ${copy} staging_twice:/up stale`);
     assert.equal(textOf(at("stale/[ä]*/note")), "first");
   });
 
@@ -247,7 +247,7 @@ volumes: { shop_data: { external: true } }`,
     await run("ci", "stack rm shop");
     await soon("ci", "volume rm --cluster shop_data");
     await until("the removal", 60_000, () => !existsSync(inVolume("shop_data", "")));
-    await refused("guest", "volume restore shop_data", /lacks the right "deploy=shop"/);
+    await refused("guest", "volume restore shop_data", /lacks the right.*"deploy=shop"/s);
     await run("ci", "volume restore --alone shop_data");
     assert.equal(textOf(inVolume("shop_data", "up/[ä]*/note")), "first");
     assert.equal((await volume("shop_data"))?.Labels["com.docker.stack.namespace"], "shop");

@@ -138,7 +138,7 @@ export class FakeBackend implements Backend {
       volumes: new FakeVolumes(),
       networks: new FakeNetworkBackend(),
       events: (sinceMs, signal) => this.#events(sinceMs, signal),
-      prepareRelay: () => () => Promise.reject(new Error("this node relays nothing")),
+      prepareRelay: async () => () => Promise.reject(new Error("this node relays nothing")),
       prepareRun: async () => () => Promise.reject(new Error("this node runs no tasks")),
       execInTask: (taskId, options) => this.node.containers.exec(taskId, options),
       checkLogPattern: async () => {},

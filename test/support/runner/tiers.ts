@@ -25,6 +25,7 @@ export const slowFiles = [
   "unit/platform/deploys/manager/releases/leader-changes",
   "unit/platform/deploys/manager/releases/transient-generated",
   "unit/raft/storage/level-log",
+  "unit/rest/access/team-generated",
 ];
 
 /** They may use only the group "test" of scripts/install-deps. */

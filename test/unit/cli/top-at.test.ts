@@ -62,7 +62,7 @@ describe("the recorded past", () => {
     assert.deepEqual(await names("bob"), ["h1", "h2", "bank_web", "shop_web"]);
     assert.deepEqual(await names("ci"), ["shop_web"]);
     assert.deepEqual(await names("ci", "name=bank_web"), []);
-    assert.equal(await api.missingRight("ci", "GET /swarm/curves?stack=bank"), "deploy=bank");
+    assert.equal(await api.missingRight("ci", "GET /swarm/curves?stack=bank"), "read=bank");
   });
 
   for (const query of ["kind=task", "measures=cpu,x", "points=0", "since=x", "since=9&until=8"]) {

@@ -86,7 +86,7 @@ describe("the routes of the cluster's volumes", () => {
   });
 
   const refused = [
-    ["ci", "GET /swarm/volumes/bank_db", "deploy=bank"],
+    ["ci", "GET /swarm/volumes/bank_db", "read=bank"],
     ["ci", "DELETE /swarm/volumes/shop_named_by_bank", "deploy=bank"],
     ["ci", "DELETE /swarm/volumes/shop_eu_db", "deploy=shop_eu"],
     ["ci", "POST /swarm/volumes/bank_db/move?node=host3", "deploy=bank"],
@@ -104,7 +104,7 @@ describe("the routes of the cluster's volumes", () => {
   it("refuse a reader a move", async () => {
     const answer = await api.call("bob", "POST /swarm/volumes/shop_db/move?node=host3");
     assert.equal(answer.status, 403);
-    assert.match(answer.text(), /bob lacks the right to deploy/);
+    assert.match(answer.text(), /bob lacks the right ."deploy=shop/);
   });
 
   it("let a deployer move and remove the own volumes, and record that", async () => {

@@ -6,7 +6,7 @@ export function emptyChartsText(
   rights: readonly string[] | undefined,
 ): string {
   if (rights === undefined) return "No metrics have arrived for this time.";
-  const seesAll = ["admin", "read", `deploy=${stack ?? ""}`].some((right) => covers(rights, right));
+  const seesAll = ["admin", `read=${stack ?? ""}`].some((right) => covers(rights, right));
   if (seesAll) return "Nothing was measured in this time.";
   return kind === "node"
     ? 'The metrics of a host need the right "read", which you lack.'

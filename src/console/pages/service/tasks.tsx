@@ -34,7 +34,7 @@ const columns: Columns<TaskRow> = {
   Shell: ({ task, name, isLost }) =>
     !isLost &&
     ["running", "starting"].includes(task.Status.State ?? "") && (
-      <Allowed to={["task.exec"]}>
+      <Allowed to={["task.exec", task.ServiceID ?? ""]}>
         <a
           aria-label={`Terminal in ${name}`}
           href={href("services", task.ServiceID ?? "", "terminal", task.ID)}

@@ -8,12 +8,12 @@ import {
   type RightSource,
   requiresAdmin,
 } from "../refusal.ts";
-import { deployableStacks, type Rights } from "../rights.ts";
+import { deployableStacks, type Rights, readOnlyStacks } from "../rights.ts";
 
 /** The spec of a service, network, secret or config. */
 export type Annotated = { readonly annotations?: AnnotationsInput | null } | null | undefined;
 
-/** A non-admin user who may change the objects of some stacks, through `deploy=STACK` rights. */
+/** A non-admin user with rights for some stacks: `deploy=STACK` to change their objects, or `read=STACK` to see them. */
 export class Deployer {
   readonly user: string;
   /** The stacks that any user's rights name explicitly, without a wildcard. */
@@ -39,8 +39,9 @@ export class Deployer {
     return this.#rights.has("read");
   }
 
-  get deployRights(): string[] {
-    return deployableStacks(this.#rights).map((stack) => `deploy=${stack}`);
+  /** The stacks that the user may deploy, and those that the user may only read. A name may end in *. */
+  get stacks(): { readonly deploy: string[]; readonly read: string[] } {
+    return { deploy: deployableStacks(this.#rights), read: readOnlyStacks(this.#rights) };
   }
 
   mayDeploy(stack: string): boolean {
@@ -92,6 +93,12 @@ export class Deployer {
       if (recorder.#missing.length === 0) throw error;
     }
     return recorder.#missing;
+  }
+
+  /** What the user can do with a service instead of changing or entering it, if anything. */
+  readingOf(service: Annotated): string | undefined {
+    if (!covers(this.#rights, `read=${stackOf(service)}`)) return undefined;
+    return `read its output with "skep service logs ${specName(service)}"`;
   }
 
   /** Throws a Refusal unless the stack is one of the user's. */

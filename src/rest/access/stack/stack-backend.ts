@@ -2,11 +2,20 @@ import { must } from "../../../base/assert.ts";
 import type { Backend } from "../../backend.ts";
 import { missingRightError, requiresAdmin } from "../refusal.ts";
 import { authorizeBuild } from "./authorize-build.ts";
-import { authorizeSpec } from "./authorize-service.ts";
+import {
+  authorizeDebugImage,
+  authorizeEntry,
+  authorizeExec,
+  authorizeTask,
+  authorizeVolumeFiles,
+} from "./authorize-operation.ts";
 import type { Deployer } from "./deployer.ts";
-import { problemFilterFor, stackJournal, stackReads } from "./stack-reads.ts";
+import { stackContainers } from "./stack-containers.ts";
+import { localEventsIn, stackJournal, swarmEventsIn } from "./stack-history.ts";
+import { problemFilterFor, stackReads } from "./stack-reads.ts";
 import { stackReleases } from "./stack-releases.ts";
 import { stackVariables } from "./stack-variables.ts";
+import { type Access, StackView } from "./stack-view.ts";
 import { listPermittedBackups, stackVolumes } from "./stack-volumes.ts";
 import { stackWrites } from "./stack-writes.ts";
 
@@ -14,7 +23,10 @@ import { stackWrites } from "./stack-writes.ts";
  * Wraps the backend with authorization for a deployer, a user who is limited to some stacks. Routes run on it
  * unchanged, so the checks apply to exactly the specs and objects that they use, however the request referred to them.
  */
-export function stackBackend({ cluster, node, journal }: Backend, deployer: Deployer): Backend {
+export function stackBackend(backend: Backend, deployer: Deployer, access: Access): Backend {
+  const { cluster, node, journal } = backend;
+  const view = new StackView(deployer, access);
+  const deploysAny = deployer.stacks.deploy.length > 0;
   // Deny by default: any method that is not in `allowed` throws, including methods added to the backend later.
   const allowOnly = <T extends object>(unrestricted: T, allowed: Partial<T>, action: string): T =>
     new Proxy(unrestricted, {
@@ -40,27 +52,40 @@ export function stackBackend({ cluster, node, journal }: Backend, deployer: Depl
     // may outlive all of its objects.
     serviceLogs(request, signal) {
       const stack = request.stack?.name;
-      if (stack !== undefined) deployer.requireStack(stack);
+      if (stack !== undefined) view.requireStack(stack);
       return node.serviceLogs(request, signal);
     },
-    // The command can do what the spec allows, so the user must be able to deploy that spec.
+    events: (...args) => localEventsIn(view, node.events(...args)),
     async prepareRun(service, request) {
-      await authorizeSpec(cluster, deployer, must(service.spec, "the service's spec"));
+      await authorizeEntry(cluster, deployer, must(service.spec, "the service's spec"));
       return await node.prepareRun(service, request);
+    },
+    async execInTask(taskId, options) {
+      await authorizeExec(cluster, deployer, taskId, options);
+      return await node.execInTask(taskId, options);
+    },
+    async prepareRelay(request) {
+      const { taskId = "", debug, volumeFiles } = request;
+      if (volumeFiles) await authorizeVolumeFiles(cluster, deployer, volumeFiles);
+      else await authorizeTask(cluster, deployer, taskId);
+      if (debug) await authorizeDebugImage(cluster, deployer, debug);
+      return await node.prepareRelay(request);
     },
     networks: allowOnly(
       networks,
-      { list: () => networks.list(), swarmNetworks: () => networks.swarmNetworks() },
+      {
+        list: async () => (deploysAny ? await networks.list() : []),
+        swarmNetworks: () =>
+          networks.swarmNetworks().filter(({ spec }) => deploysAny || view.shows(spec)),
+      },
       "change the local networks of this node",
     ),
     repository: allowOnly(
       node.repository,
       {
-        warnings: () => node.repository.warnings(problemFilterFor(deployer)),
+        warnings: () => node.repository.warnings(problemFilterFor(view)),
         volumeBackups: (id, ...rest) =>
-          listPermittedBackups(cluster, deployer, id, () =>
-            node.repository.volumeBackups(id, ...rest),
-          ),
+          listPermittedBackups(cluster, view, id, () => node.repository.volumeBackups(id, ...rest)),
         openBackup: (...args) => node.repository.openBackup(...args), // Authorized when the route lists the backups.
       },
       "manage the repository",
@@ -92,7 +117,7 @@ export function stackBackend({ cluster, node, journal }: Backend, deployer: Depl
       read: async (stack, ...rest) => node.projectArchives.read(checkStack(stack), ...rest),
       store: async (stack, ...rest) => node.projectArchives.store(checkStack(stack), ...rest),
     },
-    containers: allowOnly(containers, { list: async () => [] }, manageNode),
+    containers: allowOnly(containers, stackContainers(backend, deployer), manageNode),
     images: allowOnly(
       images,
       {
@@ -110,10 +135,11 @@ export function stackBackend({ cluster, node, journal }: Backend, deployer: Depl
       manageNode,
     ),
   };
-  const calls = {
-    ...stackReads(cluster, deployer),
+  const calls: Partial<Backend["cluster"]> = {
+    watch: (signal) => swarmEventsIn(view, cluster.watch(signal)),
+    ...stackReads(cluster, view),
     ...stackWrites(cluster, deployer),
-    ...stackVariables(cluster, deployer),
+    ...stackVariables(cluster, view),
     ...stackVolumes(cluster, deployer),
     ...stackReleases(cluster, deployer),
   };
@@ -124,7 +150,7 @@ export function stackBackend({ cluster, node, journal }: Backend, deployer: Depl
       const unrestricted = journal?.();
       return (
         unrestricted &&
-        allowOnly(unrestricted, stackJournal(unrestricted, deployer), "read the events")
+        allowOnly(unrestricted, stackJournal(unrestricted, view), "write to the journal")
       );
     },
   };

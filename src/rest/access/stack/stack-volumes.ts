@@ -8,6 +8,7 @@ import { type RequiredRight, requiresAdmin } from "../refusal.ts";
 import { readStackNames } from "./authorize-service.ts";
 import type { Deployer } from "./deployer.ts";
 import type { StackNames } from "./stack-names.ts";
+import type { StackView } from "./stack-view.ts";
 
 /** The volume calls of a deployer: move, use, back up, restore and remove, limited to the deployer's stacks. */
 export function stackVolumes(cluster: ClusterApi, deployer: Deployer): Partial<ClusterApi> {
@@ -33,8 +34,6 @@ export function stackVolumes(cluster: ClusterApi, deployer: Deployer): Partial<C
     },
     backUpVolume: async ({ ref }) =>
       cluster.backUpVolume({ ref: await authorizeVolume(cluster, deployer, ref) }),
-    getBackupStatus: async ({ ref }) =>
-      cluster.getBackupStatus({ ref: await authorizeVolume(cluster, deployer, ref) }),
     restoreVolume: async (request) =>
       cluster.restoreVolume(await authorizeRestore(cluster, deployer, request)),
     async getRestorePlan(request) {
@@ -96,26 +95,26 @@ async function authorizeVolume(cluster: ClusterApi, deployer: Deployer, ref = ""
  */
 export async function listPermittedBackups(
   cluster: ClusterApi,
-  deployer: Deployer,
+  view: StackView,
   id: string,
   list: () => Promise<readonly VolumeBackup[]>,
 ): Promise<VolumeBackup[]> {
-  const names = await readStackNames(cluster, deployer);
+  const names = await readStackNames(cluster, view.deployer);
   // Without a stack, the owner follows from the existing volume, or else from the volume's name.
   const needs = (stack = "") => rightsForVolumeId("read the backups of", id, stack, names);
-  if (names.volumes.some((volume) => volume.id === id)) deployer.require(needs());
+  if (names.volumes.some((volume) => volume.id === id)) view.require(needs());
   const permitted = (await list()).filter(({ isForeign, stack = "" }) => {
     if (isForeign) return false; // made by another swarm
-    if (stack !== "" && !deployer.mayDeploy(stack)) return false;
-    return deployer.has(needs(stack));
+    if (stack !== "" && !view.includes(stack)) return false;
+    return view.has(needs(stack));
   });
   // Refuse instead of returning an empty list, unless the volume's name belongs to the user.
-  if (permitted.length === 0) deployer.require(needs());
+  if (permitted.length === 0) view.require(needs());
   return permitted;
 }
 
-// If the volume no longer exists, `lastStack` takes the place of its stack label.
-function rightsForVolumeId(
+/** If the volume no longer exists, `lastStack` takes the place of its stack label. */
+export function rightsForVolumeId(
   verb: string,
   id: string,
   lastStack: string,

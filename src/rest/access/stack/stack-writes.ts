@@ -4,6 +4,7 @@ import { specName } from "../../../model/object-name.ts";
 import type { ClusterApi } from "../../backend/cluster-api.ts";
 import { noFilters } from "../../translate/cluster/list-filters.ts";
 import { restrictContentChange } from "./authorize-content.ts";
+import { authorizeEntry } from "./authorize-operation.ts";
 import {
   authorizeDryRunSpec,
   authorizeSpec,
@@ -23,10 +24,9 @@ export function stackWrites(cluster: ClusterApi, deployer: Deployer): Partial<Cl
   };
   const getOwnedService = async (ref = "", withRevisions = false) =>
     requireOwned("service", (await cluster.getService({ ref, withRevisions })).service);
-  // A run can do what the spec allows, so the user must be able to deploy that spec.
   const runnableServiceId = async (ref = "") => {
-    const { id, spec } = await getOwnedService(ref);
-    await authorizeSpec(cluster, deployer, asFullSpec(spec));
+    const { id, spec } = must((await cluster.getService({ ref })).service, "the service");
+    await authorizeEntry(cluster, deployer, asFullSpec(spec));
     return id;
   };
   const getOwnedNetwork = async (ref = "") =>

@@ -14,9 +14,6 @@ export interface Viewer {
   readonly known: readonly HiddenValues[] | undefined;
 }
 
-/** Arguments with which ps(1) prints the command in its last column only, and no environment. */
-const plainPsArguments = ["", "-ef", "aux"];
-
 /** Redacts each object in a response, unless it belongs to a stack whose values the caller may see. */
 export function redactJson(json: unknown, { isShown, stack: outerStack, known }: Viewer): unknown {
   const masksByStack = new Map<string | undefined, Masks>();
@@ -45,14 +42,13 @@ export function redactJson(json: unknown, { isShown, stack: outerStack, known }:
   return visit(json, [], outerStack);
 }
 
-/** Hides the commands in the response of `top`. */
-export function redactProcesses(json: unknown, psArguments: string): unknown {
+/** Hides the commands in the response of `top`, which are in its last column. */
+export function redactProcesses(json: unknown): unknown {
   const { Titles, Processes } = json as { Titles: string[]; Processes: string[][] };
-  const shownColumns = plainPsArguments.includes(psArguments) ? Titles.length - 1 : 0;
   return {
     Titles,
     Processes: Processes.map((row) =>
-      row.map((cell, column) => (column < shownColumns ? cell : hiddenValue)),
+      row.map((cell, column) => (column < Titles.length - 1 ? cell : hiddenValue)),
     ),
   };
 }

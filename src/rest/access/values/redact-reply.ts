@@ -9,6 +9,7 @@ import { findContainer } from "../../find-container.ts";
 import type { Reply } from "../../http/reply.ts";
 import { param, type RestContext, type RestRequest, type Route } from "../../http/request.ts";
 import { missingRightError, requiresAdmin } from "../refusal.ts";
+import { readOnlyStacks } from "../rights.ts";
 import { levelOf, scopeAt } from "../route-levels.ts";
 import { redactJson, redactProcesses } from "./redact-json.ts";
 
@@ -37,14 +38,20 @@ export async function redactReply(
   const isExempt = level === "deploy" || routesWithoutSpecs.test(route.pattern);
   if (isExempt || reply.kind === "empty" || maySeeValues(rights, "")) return reply;
 
-  // A deployer without the `read` right gets little of other stacks, and all of that names its stack.
-  const isLimited = scopeAt(level, new Set(rights)) === "stacks";
+  // A deployer without any right to read gets little of other stacks, and all of that names its stack.
+  const isLimited =
+    scopeAt(level, new Set(rights)) === "stacks" && readOnlyStacks(rights).length === 0;
   const isShown = (stack: string | undefined) =>
     stack === undefined ? isLimited : maySeeValues(rights, stack);
   const stack = await stackOfSubject(route, request, context);
+  const isTop = route.pattern === "/containers/{id}/top";
+  // Other arguments can make ps(1) print the environment, or pass another column off as the PID and so list any process.
+  if (isTop && !["", "-ef", "aux"].includes(request.query.get("ps_args") ?? "")) {
+    const action = "pass options to ps; leave them out, or use -ef or aux";
+    throw missingRightError(identity?.User ?? "", requiresAdmin(action));
+  }
   if (stack !== undefined && isShown(stack)) return reply;
-  if (route.pattern === "/containers/{id}/top" && reply.kind === "json")
-    return { ...reply, body: redactProcesses(reply.body, request.query.get("ps_args") ?? "") };
+  if (isTop && reply.kind === "json") return { ...reply, body: redactProcesses(reply.body) };
   // The values are fetched after the response was built, so that they cover everything it can contain.
   let hidden: { stacks: HiddenValues[] } | undefined;
   const pastSeconds = (clock.now() - clockToleranceMs) / 1000;
@@ -59,7 +66,10 @@ export async function redactReply(
   if (reply.kind === "json") return { ...reply, body: await redact(reply.body) };
   if (reply.kind === "stream" && reply.contentType.includes("json"))
     return { ...reply, chunks: redactChunks(reply.chunks, redact) };
-  throw missingRightError(identity?.User ?? "", requiresAdmin(`read ${request.path} unredacted`));
+  throw missingRightError(
+    identity?.User ?? "",
+    requiresAdmin("read data whose values cannot be hidden"),
+  );
 }
 
 // The responses below a service or a container do not name its stack.

@@ -8,7 +8,7 @@ import {
 } from "../../../platform/exec/model/task-exec.ts";
 import type { ExecOptions, StdioSession } from "../../backend/containers.ts";
 import type { ExecRecord } from "../../exec-registry.ts";
-import { findContainer } from "../../find-container.ts";
+import { findContainer, taskIdOf } from "../../find-container.ts";
 import { readJson, readOptionalJson } from "../../http/body.ts";
 import { parseDetachKeys } from "../../http/detach-keys.ts";
 import { badRequest, HttpError, notFound } from "../../http/http-error.ts";
@@ -45,6 +45,7 @@ async function create(request: RestRequest, context: RestContext): Promise<Reply
     throw new HttpError(409, `container ${container.id} is not running`);
   }
   const record = newRecord(object, container.id, context);
+  await context.authorizeExec?.(taskIdOf(container), record.options);
   context.execs.add(record);
   emitContainerEvent(context, container, `exec_create: ${commandOf(record)}`, {
     execID: record.id,
@@ -58,6 +59,7 @@ async function createInTask(request: RestRequest, context: RestContext): Promise
   const task = await getTask(context, param(request, "id"));
   checkCanExec(task);
   const record = { ...newRecord(object, containerIdOf(task.id), context), taskId: task.id };
+  await context.authorizeExec?.(task.id, record.options);
   context.execs.add(record);
   return created({ Id: record.id });
 }
@@ -69,6 +71,7 @@ function newRecord(object: JsonObject, containerId: string, context: RestContext
   parseDetachKeys(detachKeys); // Validates the keys: throws if one is unknown.
   return {
     id: newContainerId(context.random),
+    owner: context.identity?.User,
     containerId,
     options: {
       args,
@@ -168,10 +171,12 @@ async function inspect(request: RestRequest, context: RestContext): Promise<Repl
   });
 }
 
-function getExec(request: RestRequest, { execs }: RestContext): ExecRecord {
+// The IDs are no secret, since events have them. As in Docker, an administrator may use anybody's.
+function getExec(request: RestRequest, { execs, identity }: RestContext): ExecRecord {
   const id = param(request, "id");
   const record = execs.get(id);
-  if (record === undefined) throw notFound(`No such exec instance: ${id}`);
+  const mayUse = record?.owner === identity?.User || identity?.Rights.includes("admin");
+  if (record === undefined || !mayUse) throw notFound(`No such exec instance: ${id}`);
   return record;
 }
 

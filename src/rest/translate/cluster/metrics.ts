@@ -45,6 +45,7 @@ export function clusterMetricsJson(metrics: GetMetricsResponse): ClusterMetricsJ
       Object.assign(rowJson(must(task.row, "the task's values")), {
         ServiceID: task.serviceId,
         NodeID: task.nodeId,
+        ...(task.hostname ? { Node: task.hostname } : undefined),
         LimitCPUs: task.limitNanoCpus / 1e9,
         LimitMemoryBytes: task.limitMemoryBytes,
         ...(task.row?.state ? { State: task.row.state } : undefined),

@@ -202,9 +202,9 @@ export function dailyWork(current: () => Visit): void {
       page = await current().becomeUser("ci");
       for (const [path, text] of [
         ["releases", "There are no releases yet"],
-        ["releases/store/2", 'ci lacks the right "deploy=store"'],
+        ["releases/store/2", 'ci lacks the right "read=store"'],
         ["routes", "There are no routes yet"],
-        ["stacks/store", 'ci lacks the right "deploy=store"'],
+        ["stacks/store", 'ci lacks the right "read=store"'],
         ["volumes/store_data", "ci lacks the right"],
         ["services/store_web", "There is no service store_web"],
       ] as const) {

@@ -3,7 +3,7 @@ import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import { type ActionName, actionsMax } from "../../../../src/api/wire/actions.ts";
 import type { ServiceJson } from "../../../../src/api/wire/service.ts";
 import { actions } from "../../../../src/rest/access/actions.ts";
-import { declaredLevel } from "../../../../src/rest/access/route-levels.ts";
+import { declaredGroup } from "../../../../src/rest/access/route-levels.ts";
 import { completeObject } from "../../../../src/store/object-codecs.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
 import { GuardedApi } from "./guarded-api.ts";
@@ -55,6 +55,18 @@ describe("the actions that a user is offered", () => {
     if (action === "network.create") body = { Name: "new", Driver: "overlay" };
     if (action.startsWith("stack.")) body = {};
     if (action === "volume.move") line += "?node=host1";
+    if (action === "task.exec") {
+      const { id: serviceId = "", spec } = daemon.memory.store.view().byName("service", ref) ?? {};
+      const status = { state: "RUNNING" } as const;
+      const task = {
+        id: ref,
+        serviceId,
+        spec: spec?.task ?? null,
+        serviceAnnotations: spec?.annotations ?? null,
+      };
+      daemon.memory.seed("task", completeObject("task", { ...task, status }));
+      body = { Cmd: ["sh"] };
+    }
     if (pattern === "/services/{id}/update") {
       const { Spec, Version } = await inspect(ref);
       line += `?version=${Version.Index}${action === "service.rollback" ? "&rollback=previous" : ""}`;
@@ -114,7 +126,7 @@ describe("the actions that a user is offered", () => {
 
   it("name routes that exist", () => {
     for (const [method, pattern] of Object.values(actions))
-      assert.ok(declaredLevel({ method, pattern }), pattern);
+      assert.ok(declaredGroup({ method, pattern }), pattern);
   });
 
   it("are limited in number", async () => {

@@ -194,7 +194,7 @@ describe("the deployer of a stack", () => {
       "/services/bank_x/revisions",
       "/routes/top?name=bank_x",
     ]) {
-      assert.equal(await api.missingRight("ci", `GET ${path}`), "deploy=bank");
+      assert.equal(await api.missingRight("ci", `GET ${path}`), "read=bank");
     }
     const guess = { Secrets: [{ ...of("shop"), Name: "BANK_x", Data: "YmFuaw==" }] };
     assert.equal(await api.missingRight("ci", "POST /services/dry-run", guess), "deploy=bank");

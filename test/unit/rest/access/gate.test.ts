@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { declaredLevel, levelOf } from "../../../../src/rest/access/route-levels.ts";
+import { declaredGroup, levelOf } from "../../../../src/rest/access/route-levels.ts";
 import { allRoutes } from "../../../../src/rest/routes/all-routes.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
 import { GuardedApi } from "./guarded-api.ts";
@@ -18,7 +18,7 @@ describe("the API with roles", () => {
 
   it("has a level for every route in route-levels.ts", () => {
     assert.deepEqual(
-      allRoutes.filter((route) => declaredLevel(route) === undefined),
+      allRoutes.filter((route) => declaredGroup(route) === undefined),
       [],
     );
   });
@@ -40,9 +40,8 @@ describe("the API with roles", () => {
     for (const line of [
       "GET /swarm/check",
       ...["GET /swarm", "HEAD /swarm", "GET /v1.30/swarm/unlockkey", "POST /swarm/backup"],
-      ...["GET /containers/x/archive", "GET /containers/x/export", "GET /images/a/json/get"],
-      "POST /tasks/x/debug",
-      ...["POST /tasks/x/exec", "POST /containers/x/attach", "POST /swarm/update"],
+      ...["GET /containers/x/export", "GET /images/a/json/get"],
+      ...["POST /containers/x/attach", "POST /swarm/update"],
     ]) {
       for (const user of ["bob", "ci"]) assert.equal(await api.missingRight(user, line), "admin");
     }

@@ -131,7 +131,7 @@ describe("the journal of requests", () => {
       "ci: Service shop_web was removed",
     ]);
     assert.deepEqual(await read("ci", "service=bank_web"), []);
-    assert.equal(await api.missingRight("ci", "GET /swarm/journal?stack=bank"), "deploy=bank");
+    assert.equal(await api.missingRight("ci", "GET /swarm/journal?stack=bank"), "read=bank");
     assert.deepEqual(
       [...(await read("bob")), "root: User eve was added: rights read"],
       await read("root"),

@@ -148,10 +148,7 @@ describe("what people read", () => {
       `network ${ids.network} is in use by service ${ids.service}`,
     );
     for (const [kind, id] of Object.entries(ids))
-      assert.match(
-        await refusal("bob", `DELETE /${kind}s/${id}`),
-        new RegExp(`/${kind}s/shop_\\w+`),
-      );
+      assert.match(await refusal("bob", `DELETE /${kind}s/${id}`), /"deploy=shop".*\(shop_\w+\)/);
   });
 
   it("keeps the id of what the caller may not see", async () => {

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import { redactJson, redactProcesses } from "../../../../src/rest/access/values/redact-json.ts";
 import { table } from "../../../support/tables.ts";
@@ -97,12 +98,12 @@ table(
   },
 );
 
-const Titles = ["PID", "CMD"];
-table(
-  "a reader's list of processes",
-  (psArguments: string) => redactProcesses({ Titles, Processes: [["7", "a b"]] }, psArguments),
-  {
-    "has no commands": ["", { Titles, Processes: [["7", h]] }],
-    "has nothing in columns that the reader chose": ["-o args", { Titles, Processes: [[h, h]] }],
-  },
-);
+describe("a reader's list of processes", () => {
+  it("has no commands", () => {
+    const Titles = ["PID", "CMD"];
+    assert.deepEqual(redactProcesses({ Titles, Processes: [["7", "a b"]] }), {
+      Titles,
+      Processes: [["7", h]],
+    });
+  });
+});

@@ -128,7 +128,7 @@ describe("the releases of a deployer", () => {
       assert.equal(await api.missingRight("eu", line, {}), "deploy=shop");
       assert.equal(await api.missingRight("bob", line, {}), "deploy=shop");
     }
-    assert.equal(await api.missingRight("eu", "GET /stacks/shop/releases/1"), "deploy=shop");
+    assert.equal(await api.missingRight("eu", "GET /stacks/shop/releases/1"), "read=shop");
     assert.deepEqual(await api.allowed("eu", "GET /releases"), []);
     assert.equal((await api.allowed<ReleaseJson[]>("bob", "GET /releases"))[0]?.User, "ci");
   });

@@ -51,7 +51,7 @@ describe("the runs in the API", () => {
       assert.equal((await api.call("viewer", `POST ${path}`, detached)).status, 403);
     }
     for (const path of [name, `${name}/logs?stdout=1`])
-      assert.equal(await api.missingRight("blogger", `GET /swarm/runs/${path}`), "deploy=shop");
+      assert.equal(await api.missingRight("blogger", `GET /swarm/runs/${path}`), "read=shop");
   });
 
   it("are started and cancelled by the deployer, and audited", async () => {

@@ -9,7 +9,7 @@ import { GuardedApi } from "./guarded-api.ts";
 
 const lists = allRoutes
   .filter((route) => levelOf(route) === "view" && !route.pattern.includes("{"))
-  .map(({ pattern }) => pattern);
+  .map(({ pattern }) => (pattern === "/events" ? "/events?since=1&until=2" : pattern));
 
 describe("what users are shown while backups fail", () => {
   let daemon: ControlDaemon;
@@ -56,7 +56,7 @@ describe("what users are shown while backups fail", () => {
   async function listsWith(user: string, text: RegExp): Promise<string[]> {
     const found: string[] = [];
     for (const path of lists) {
-      const answer = await api.call(user, `GET ${path}`);
+      const [answer] = await Promise.all([api.call(user, `GET ${path}`), api.clock.run(200)]);
       if (text.test(decodeURIComponent(JSON.stringify(answer.headers)) + answer.text()))
         found.push(path);
     }

@@ -185,7 +185,7 @@ describe("the users of the swarm at the API", () => {
     const refusal = async (user: string) =>
       (await api.call(user, "DELETE /services/shop_web")).text();
     assert.match(await refusal("bob"), /skep user update bob --grant deploy=shop"/);
-    assert.match(await refusal("eve"), /eve lacks the right to deploy, /);
+    assert.match(await refusal("eve"), /eve lacks the right ."deploy=STACK/);
   });
 
   it("can only see what is wrong at a manager that is cut off", async () => {

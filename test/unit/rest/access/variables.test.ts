@@ -27,7 +27,7 @@ describe("the rights to variables", () => {
   after(() => shop.stop());
 
   for (const [line, missing] of [
-    [`GET ${path}`, { ci: "", bob: "", pr: "", eu: "env=shop" }],
+    [`GET ${path}`, { ci: "", bob: "", pr: "", eu: "read=shop" }],
     [`GET ${path}/values`, { ci: "", bob: "deploy=shop", pr: "", eu: "env=shop" }],
     [`POST ${path}`, { ci: "", bob: "deploy=shop", pr: "deploy=shop", eu: "deploy=shop" }],
   ] as const) {
