@@ -210,7 +210,7 @@ volumes: { data: { driver_opts: { type: tmpfs, device: $PW } } }`,
   });
 
   it("keeps deployers apart", async () => {
-    assert.match(await sh(ssh, "docker stack rm shop"), /dana lacks the right "deploy=shop"/);
+    assert.match(await sh(ssh, "docker stack rm shop"), /dana lacks the right.*"deploy=shop"/s);
     assert.match(
       await sh(tls("ci"), "docker service update -d --secret-add blog_key shop_web"),
       /ci lacks the right "secret=blog_key"/,

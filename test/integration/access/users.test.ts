@@ -128,7 +128,7 @@ describe("the users of a swarm, with real sshd", function () {
     await skep(first, "user", "update", "ci", ...rightsOf("preview"));
     assert.match(await deploy("-p shop-pr-7 --expires 3d -f compose.preview.yaml"), /exit 0$/);
     assert.match(await sh("skep stack rm --volumes shop-pr-7"), /exit 0$/);
-    assert.match(await sh("skep stack rm shop"), /lacks the right "deploy=shop"/);
+    assert.match(await sh("skep stack rm shop"), /lacks the right.*"deploy=shop"/s);
     await skep(first, "user", "update", "ci", "read");
   });
 

@@ -118,7 +118,7 @@ function* rightsForMount(
 ): Iterable<RequiredRight> {
   const { type, source, target, volume } = mount;
   if (type === "TMPFS") return;
-  if (type !== "VOLUME") yield requiresAdmin(`use a bind mount of ${source}`);
+  if (type !== "VOLUME") return yield requiresAdmin(`use a bind mount of ${source}`);
   const hasCustomDriver = (volume?.driver || "local") !== "local";
   const hasDriverOptions = Object.keys(volume?.driverOptions ?? {}).length > 0;
   if (hasCustomDriver || hasDriverOptions) {

@@ -12,7 +12,7 @@ const quantity =
   /^(-?(\d{1,5}(\.\d{1,3})?([mµn]?s|[mhd%]|[kKMGT]i?B|B|\/\d+|\/tcp|\/udp)?)|(\d+[hms]){2,3}|(\d+\.){3}\d+([:/]\d+)?|\d{4}-\d\d-\d\d(T[\d:.]+Z)?|\d\d(:\d\d){1,2})$/;
 /** Messages put a user's input in double quotes, and also the commands that they advise. */
 const quotation = /"(?:\\.|[^"\\])*"/g;
-const token = /(?<=[a-z] )(["`])(?:skep|docker) [^"`]*\1\S*|\S+/g;
+const token = /(?<=[a-z] )(["`])(?:(?:skep|docker) [^"`]*|systemctl restart skepd)\1\S*|\S+/g;
 const clauseEnd = /((?<!^)[:;] |\n)/;
 /** After hidden text, a shorter clause may be a part of that text. */
 const resumingWordsMin = 3;
@@ -20,7 +20,9 @@ const resumingWordsMin = 3;
 /** Hides the quoted texts of a message, except for the commands that it advises. */
 export function withoutQuotations(message: string): string {
   return message.replace(quotation, (quoted, offset: number) => {
-    const isAdvice = /^"(skep|docker) /.test(quoted) && !message.endsWith("exec: ", offset);
+    const isAdvice =
+      /^"(skep |docker |systemctl restart skepd"$)/.test(quoted) &&
+      !message.endsWith("exec: ", offset);
     return isAdvice ? quoted : `"${hiddenValue}"`;
   });
 }
@@ -58,6 +60,6 @@ export function withoutForeignCause(message: string): string {
 function isHarmless(word: string, previous: string): boolean {
   const plain = word.replace(/^[A-Z]+$|^[A-Z]/, (capitals) => capitals.toLowerCase());
   if (word === "" || vocabulary.has(plain) || vocabulary.has(plain.replace(/s$/, ""))) return true;
-  if (quantity.test(word) || /^`?(skep|docker) /.test(word)) return true;
+  if (quantity.test(word) || /^`?(skep |docker |systemctl restart skepd$)/.test(word)) return true;
   return namingWord.test(previous) && objectName.test(word);
 }

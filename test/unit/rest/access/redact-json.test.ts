@@ -72,6 +72,9 @@ table(
     "has names and advice": kept(
       'node host2 is down, and has the only valid copy of volume shop_data; or run "skep volume restore shop_data"',
     ),
+    "has the advice to restart a daemon": kept(
+      'node host2 is down: run "systemctl restart skepd" there',
+    ),
   },
 );
 
