@@ -43,6 +43,10 @@ export async function showLogs(
   if ((tty && options.grep) || hasContext) return await printLines(session, source, options);
   const { resolve, taskIds, trunc, raw, ...flags } = options;
   let names = resolve ? await objectNames(session) : noNames;
+  if (resolve && tasks.some(({ NodeID }) => NodeID && !names.nodes.has(NodeID)))
+    session.warn(
+      `some tasks of ${name} ran on a node that was removed, and their logs went with it`,
+    );
   const tasksById = new Map(tasks.map((task) => [task.ID, task] as const));
   const requested = new Set<string>();
   // While following, lines can come from tasks and nodes that did not exist at the start.

@@ -9,6 +9,7 @@ import type { AlertScopeJson, WebhookJson, WebhookSpecJson } from "../../api/wir
 import { invalidArgument } from "../../base/errors.ts";
 import { fewNames } from "../../base/lists.ts";
 import { formatAge, parseTime } from "../../client/text/units.ts";
+import { warnIfUnknown } from "../../operations/stacks/object-names.ts";
 import { invalid, parseChoice, parseDuration } from "../../project/values/values.ts";
 import { readSecret } from "../input/read-secret.ts";
 import { jsonOption } from "../output/json-option.ts";
@@ -142,6 +143,8 @@ async function setWebhook(
   session.print(
     `Alerts${which} are sent to ${Server} (${Kind}). Try it with "skep swarm webhook test${flag}".`,
   );
+  for (const each of stack ?? [])
+    if (!each.endsWith("*")) await warnIfUnknown(session, "stack", each);
   if (named !== undefined) warnOfUnwatched(session, await session.client.receivers.list());
 }
 

@@ -24,6 +24,7 @@ describe("the logs of a service, after one of its nodes was removed", function (
       async () => (await lines("service", "logs", "shop_web"))?.length === 2,
     );
     await skep(manager, "node", "rm", "--force", await nodeIdOf(worker));
+    assert.match((await manager.skep("service", "logs", "shop_web")).stderr, /logs went with it/);
     for (const line of [
       "service logs shop_web",
       "stack logs shop",
