@@ -114,7 +114,7 @@ describe("the team of the guide, over SSH", function () {
       "its node",
     );
     const script = `export SKEP_HOST=ssh://skep-user@${host.ip}; id=$(skep ps -qf name=staging_web)
-      echo note >note; skep cp note $id:/note; skep exec $id cat /note`;
+      echo note >note; docker -H $SKEP_HOST cp note $id:/note; skep exec $id cat /note`;
     assert.match(await team.carol.run(script), /note\n$/);
   });
 
@@ -202,6 +202,7 @@ describe("the team of the guide, over SSH", function () {
     );
     assert.match(logOf("5"), /a later push has gone first/);
     assert.equal(await served(), "6\n");
+    assert.equal((await job("5")).exitCode, 1, "a job that is run again is late, not overtaken");
   });
 
   it("deploys nothing of a checkout that was edited while it waited", async () => {

@@ -38,6 +38,7 @@ const rules: Record<string, Rule> = {
   "Webhook.scope": { feature: alertReceivers },
   "Webhook.severity": { feature: alertReceivers },
   "Cluster.deployTickets": { ifLost: "such a leader has no queue, and refuses a second deploy" },
+  "Release.untouched": { ifLost: "only the deploy queue reads it, and such a leader has none" },
   "Service.hold": { ifLost: "the job of a restored swarm runs, as in that release" },
   "Webhook.isUrlHeld": { ifLost: "a restored swarm sends alerts, as in that release" },
   "Webhook.isHeartbeatHeld": { ifLost: "a restored swarm calls the URL, as in that release" },

@@ -14,6 +14,8 @@ export interface QueueRequestJson {
 export interface QueueJson {
   /** The users of the earlier tickets. */
   readonly Ahead: readonly string[];
+  /** The number of the newest release that has ended, or 0. */
+  readonly EndedRelease: number;
   /** The release in progress. */
   readonly Release?: {
     readonly Number: number;

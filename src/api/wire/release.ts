@@ -15,6 +15,8 @@ export interface DependencyJson {
 
 /** Body of POST /stacks/{name}/rollback. A deploy request includes these fields too. */
 export interface ReleaseOptionsJson {
+  /** A ticket of the deploy queue, which is given up if the request is accepted. That saves a round trip. */
+  readonly Ticket?: string;
   /** An idempotency key, which stays the same across retries. */
   readonly RequestID?: string;
   /** The client's self-reported identity, such as "ann@laptop". Recorded only if the daemon knows no user name. */
@@ -224,6 +226,8 @@ export interface ReleaseJson {
   readonly RollbackTo?: number;
   /** For a release that `skep env` has made: the names of the variables. */
   readonly ChangedVariables?: readonly string[];
+  /** The services that the deploy has left out. */
+  readonly Untouched?: readonly string[];
   readonly IgnoresTraffic?: boolean;
   /** The release is not listed, and is deleted a minute after its end. Its `Progress` has every service. */
   readonly Transient?: boolean;

@@ -5,18 +5,19 @@ import type { StackPlan } from "../../project/plan/plan-stack.ts";
 import type { BuiltImage } from "../../project/plan/resolve-images.ts";
 import { missingValues } from "../../project/variables/recorded/changed-variables.ts";
 import { undoGuard } from "../checkout/undo-guard.ts";
-import { GuardRefusal } from "../guard/review-findings.ts";
 import { keptFileLines } from "../plan/kept-files.ts";
 import type { Project } from "../project/project.ts";
 import { awaitSubmitted, type ReleaseOutcome } from "../releases/await-submitted.ts";
-import { inTurn } from "../releases/in-turn.ts";
+import { inTurn, type Turn } from "../releases/in-turn.ts";
 import { retryIfStackChanged, submitRelease } from "../releases/submit.ts";
 import { notice, type OperationSession, warning } from "../session.ts";
 import { expiryText } from "../stacks/expiries.ts";
 import { createRelease } from "../stacks/release-calls.ts";
 import { explainRefusal, readRights } from "./authorize.ts";
 import type { DeployContext, DeployEvent, DeployOptions } from "./context.ts";
+import { explainOvertaking, Overtaken } from "./overtaken.ts";
 import { planRelease } from "./plan-release.ts";
+import { prefetchStack } from "./prefetch.ts";
 import { readInputs } from "./read-inputs.ts";
 
 export interface DeployResult extends ReleaseOutcome {
@@ -48,26 +49,23 @@ export function deployInTurn(
 ): Promise<DeployResult | undefined> {
   const context = { session, project, options, rights: readRights(session) };
   const { stack, folder } = project;
-  return inTurn(session, stack, { ...options, folder }, async (turn) => {
-    try {
-      return await attempt({ ...context, session: turn.session }, turn.leave);
-    } catch (error) {
-      const findings = error instanceof GuardRefusal && turn.hasWaited ? error.findings : [];
-      const outdated = findings.find(({ Kind }) => Kind === "commit");
-      if (outdated === undefined) throw error;
-      session.emit(
-        warning(`${outdated.Text}; a later push has gone first, so nothing was deployed`),
-      );
-      return undefined;
-    }
-  }).catch((error: unknown) => explainRefusal(context, error));
+  // Most deploys need not wait, so the reads share their round trips with the ticket.
+  if (!options.expires) prefetchStack(session, project);
+  return inTurn(session, stack, { ...options, folder }, (turn) => {
+    if (turn.hasWaited) session.client.responseCache = undefined;
+    return attempt({ ...context, session: turn.session }, turn);
+  }).catch((error: unknown) =>
+    error instanceof Overtaken
+      ? void session.emit(warning(error.message))
+      : explainRefusal(context, error),
+  );
 }
 
-function attempt(context: DeployContext, onSubmitted = () => {}): Promise<DeployResult> {
+function attempt(context: DeployContext, turn?: Turn<unknown>): Promise<DeployResult> {
   const { session, project } = context;
   // A failure during planning leaves the cache of `prefetchStack` enabled.
   const run = () =>
-    runSteps(context, onSubmitted).finally(() => {
+    runSteps(context, turn).finally(() => {
       session.client.responseCache = undefined;
     });
   // A draft is an edit of one revision, so it cannot be planned again for another.
@@ -114,7 +112,7 @@ export async function compareWithDeployed(
   }
 }
 
-async function runSteps(context: DeployContext, onSubmitted: () => void): Promise<DeployResult> {
+async function runSteps(context: DeployContext, turn?: Turn<unknown>): Promise<DeployResult> {
   const { session, project, options } = context;
   const { stack } = project;
   const inputs = await readInputs(context);
@@ -122,8 +120,14 @@ async function runSteps(context: DeployContext, onSubmitted: () => void): Promis
   const { plan, request, built, recentServices } = await planRelease(context, inputs);
   const findings = checkoutDeploy?.findings ?? missingValues(inputs.compose.redeploy);
   const guard = undoGuard(running.releases, findings, built.model);
-  const created = await submitRelease(session, stack, request, options, { guard });
-  onSubmitted();
+  const ticketed = { ...request, ...(turn && { Ticket: turn.ticket }) };
+  const created = await submitRelease(session, stack, ticketed, options, { guard }).catch(
+    (error: unknown) => {
+      const names = request.Services.map(({ Spec }) => Spec.Name);
+      return explainOvertaking(error, names, running.releases, turn?.releaseAtStart ?? Infinity);
+    },
+  );
+  turn?.submitted();
   if (!options.dryRun) await checkoutDeploy?.sentFiles?.save();
   for (const line of keptFileLines(created.KeptFiles, project.draft ? undefined : plan))
     session.emit(notice(line));

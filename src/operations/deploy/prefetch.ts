@@ -21,7 +21,12 @@ export function prefetchStack(session: OperationSession, { stack, draft }: Proje
   };
   const { nodes, networks, secrets, configs, clusterVolumes } = client;
   const lists = [nodes, networks, secrets, configs, clusterVolumes].map((kind) => kind.list());
-  void Promise.allSettled([readJobs(), client.releases.list(stack), ...lists]);
+  void Promise.allSettled([
+    readJobs(),
+    client.releases.list(stack),
+    client.variables.values(stack),
+    ...lists,
+  ]);
 }
 
 /**

@@ -25,8 +25,13 @@ export interface Turn<Session> {
   /** The session for the work. While it asks the user a question, later deploys may go ahead. */
   readonly session: Session;
   readonly hasWaited: boolean;
+  /** The newest release that had ended when the deploy took its ticket. */
+  readonly releaseAtStart: number;
   /** Lets the next deploy go on, which otherwise happens when the work ends. */
   readonly leave: () => void;
+  /** For a release's request, which gives up the ticket. Call `submitted` once the leader has accepted it. */
+  readonly ticket: string;
+  readonly submitted: () => void;
 }
 
 /**
@@ -47,8 +52,14 @@ export async function inTurn<Session extends OperationSession, T>(
       hasWaited = (await awaitTurn(session, ticket, options, untilMs)) || hasWaited;
       ticket.keepRenewing();
       try {
-        const leave = () => void ticket.leave();
-        return await work({ session: ticket.yieldingWhileAsking(session), hasWaited, leave });
+        return await work({
+          session: ticket.yieldingWhileAsking(session),
+          hasWaited,
+          releaseAtStart: ticket.releaseAtStart ?? Infinity,
+          leave: () => void ticket.leave(),
+          ticket: ticket.id,
+          submitted: () => ticket.noteGivenUp(),
+        });
       } catch (error) {
         const canWait = ticket.hasQueue && session.now() < untilMs;
         if (!hasReason(error, "stack-busy") || !canWait) throw error;
@@ -61,7 +72,10 @@ export async function inTurn<Session extends OperationSession, T>(
 }
 
 /** For whom a deploy waits; undefined at its turn. */
-export function waitingText(stack: string, { Ahead, Release }: QueueJson): string | undefined {
+export function waitingText(
+  stack: string,
+  { Ahead, Release }: Pick<QueueJson, "Ahead" | "Release">,
+): string | undefined {
   if (Release === undefined && Ahead.length === 0) return undefined;
   const [first, ...rest] = Release === undefined ? Ahead : [Release.User, ...Ahead];
   const what = Release && !Release.Transient ? `release ${Release.Number}` : "a deploy";
@@ -91,7 +105,7 @@ async function awaitTurn(
     shown = text;
     if (session.now() > untilMs)
       throw new Error(
-        `nothing was deployed after an hour of waiting for ${text}; --no-queue goes ahead of deploys that have not begun their release`,
+        `nothing was deployed after an hour of waiting for ${text}${hintFor(stack, queue)}`,
       );
     if (!(await pause(session.interrupted, pollMs)))
       throw new Interrupted("interrupted: nothing was deployed");
@@ -105,18 +119,20 @@ async function awaitTurn(
 }
 
 function hintFor(stack: string, { Release }: QueueJson): string {
-  if (Release === undefined || Release.Transient) return "";
+  if (Release === undefined) return "; --no-queue goes ahead";
+  if (Release.Transient) return "";
   return `; \`skep stack rollback ${stack} --cancel ${Release.Number}\` undoes that release`;
 }
 
 /** A client's place in the queue. With the ID "" it has none. */
 class Ticket {
   readonly stack: string;
+  readonly id: string;
   /** False once the daemon or its leader has turned out to be of the previous release. */
   hasQueue = true;
   waitsForTransient = false;
+  releaseAtStart: number | undefined;
   readonly #session: OperationSession;
-  readonly #id: string;
   readonly #left = new AbortController();
   #isTaken = false;
   #isAsking = false;
@@ -126,23 +142,24 @@ class Ticket {
   constructor(session: OperationSession, stack: string, id: string) {
     this.#session = session;
     this.stack = stack;
-    this.#id = id;
+    this.id = id;
   }
 
   async renew(signal?: AbortSignal): Promise<QueueJson> {
     const body = {
-      Ticket: this.#id,
+      Ticket: this.id,
       Client: clientName(),
       WaitsForTransient: this.waitsForTransient,
     };
     try {
       const queue = await this.#session.client.releases.joinQueue(this.stack, body, { signal });
-      this.#isTaken = this.#id !== "";
+      this.#isTaken = this.id !== "";
+      this.releaseAtStart ??= queue.EndedRelease;
       return queue;
     } catch (error) {
       if (!hasReason(error, "unknown-route") && !hasReason(error, "older-leader")) throw error;
       this.hasQueue = false;
-      return { Ahead: [] };
+      return { Ahead: [], EndedRelease: 0 };
     }
   }
 
@@ -163,6 +180,11 @@ class Ticket {
     return { ...session, confirm: confirm && asking(confirm), choose: choose && asking(choose) };
   }
 
+  noteGivenUp(): void {
+    this.#isTaken = false;
+    void this.leave();
+  }
+
   /** Never rejects. */
   leave(): Promise<void> {
     this.#leaving ??= this.#giveUp();
@@ -172,16 +194,15 @@ class Ticket {
   async #renewUntilLeft(): Promise<void> {
     while (await pause(this.#left.signal, renewMs)) {
       // The deploy's own requests report an unreachable cluster.
-      if (!this.#isAsking) await this.renew(AbortSignal.timeout(2 * renewMs)).catch(() => {});
+      const signal = AbortSignal.any([this.#left.signal, AbortSignal.timeout(2 * renewMs)]);
+      if (!this.#isAsking) await this.renew(signal).catch(() => {});
     }
   }
 
   async #giveUp(): Promise<void> {
     this.#left.abort();
     if (!this.#isTaken) return;
-    // A renewal that arrived later would take a new place.
-    await this.#renewing;
-    const query = { ticket: this.#id, signal: AbortSignal.timeout(leaveMsMax) };
+    const query = { ticket: this.id, signal: AbortSignal.timeout(leaveMsMax) };
     await this.#session.client.releases.leaveQueue(this.stack, query).catch(() => {});
   }
 }

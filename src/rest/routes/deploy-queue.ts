@@ -17,7 +17,7 @@ export const deployQueueRoutes: readonly Route[] = [
 
 async function join(request: RestRequest, { backend, identity }: RestContext): Promise<Reply> {
   const body = new JsonObject((await readOptionalJson(request)) ?? {});
-  const { ahead, release, releaseUser, isTransient } = await backend.cluster
+  const { ahead, release, releaseUser, isTransient, endedRelease } = await backend.cluster
     .queueDeploy({
       stack: stackOf(request),
       ticket: checkTicket(body.text("Ticket")),
@@ -28,6 +28,7 @@ async function join(request: RestRequest, { backend, identity }: RestContext): P
     .catch(rethrowPlainError);
   return ok({
     Ahead: ahead,
+    EndedRelease: endedRelease,
     ...(release > 0 && { Release: { Number: release, User: releaseUser, Transient: isTransient } }),
   } satisfies QueueJson);
 }

@@ -255,6 +255,7 @@ export class FakeCluster implements ClusterApi {
     release: 0,
     releaseUser: "",
     isTransient: false,
+    endedRelease: 0,
   });
   readonly getForecast: ClusterApi["getForecast"] = async () => ({ nodes: [], expiries: [] });
   readonly checkHosts: ClusterApi["checkHosts"] = async () => ({ isComplete: true, hosts: [] });

@@ -82,6 +82,7 @@ export function releaseJson(release: Release): ReleaseJson {
     ...(origin?.compose && { Compose: origin.compose }),
     ...(changedVariables.length > 0 && { ChangedVariables: changedVariables }),
     ...(rollbackTo > 0 && { RollbackTo: rollbackTo }),
+    ...(release.untouched && { Untouched: release.untouched.names }),
     ...(release.ignoresTraffic && { IgnoresTraffic: true }),
     ...(release.isTransient && { Transient: true }),
     ...(release.byHand && {
@@ -143,6 +144,7 @@ export function readReleaseOptions(
   const files = body.texts("Files");
   if (files.length > filesMax) throw body.invalidField("Files", `there are more than ${filesMax}`);
   return {
+    ...(body.has("Ticket") && { ticket: shortText(body, "Ticket") }),
     origin: {
       user: userOf(identity, shortText(body, "Client")),
       gitCommit: shortText(body, "GitCommit"),

@@ -138,6 +138,9 @@ export function acceptRelease(
     steps: [],
     timeoutMs: request.timeoutMs || defaultTimeoutMs,
     isLimited: request.isLimited,
+    ...(request.untouchedServices.length > 0 && {
+      untouched: { names: request.untouchedServices },
+    }),
     ...(request.ignoresTraffic && { ignoresTraffic: true }),
     ...(isTransient ? { isTransient } : carriedChanges(releases, request, content)),
     state: "RELEASE_DEPLOYING",

@@ -100,7 +100,16 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
         const report = request.isDryRun ? reportFindings : judgeFindings;
         return { ...response, ...report(finding ? [finding, ...findings] : findings, request) };
       };
-      return request.isDryRun ? acceptGuarded(store.begin()) : await store.update(acceptGuarded);
+      if (request.isDryRun) return acceptGuarded(store.begin());
+      const response = await store.update(acceptGuarded);
+      const { stack, ticket } = request;
+      // The release stands, and a ticket that stays runs out by itself.
+      if (ticket)
+        await deps
+          .leader?.()
+          ?.deployQueue?.leave(stack, ticket)
+          .catch(() => {});
+      return response;
     },
     // An empty `stack` selects all stacks, and `number` 0 selects all releases of the stack.
     async listReleases({ stack, number, isBrief }) {

@@ -42,6 +42,7 @@ describe("the deploy queue", () => {
       fc.array(step, { maxLength: 60, size: "max" }),
       async (steps) => {
         const { memory, ask, elect } = aLeader();
+        const leaves = new Map<string, number>();
         const now = () => memory.clock.monotonic();
         let line: { user: string; stack: string; untilMs: number; hasMet: boolean }[] = [];
         for (const next of steps) {
@@ -53,7 +54,11 @@ describe("the deploy queue", () => {
             for (const entry of line) entry.untilMs = now() + inheritedLeaseMs;
           } else {
             const { user, stack } = next.client;
-            const { ahead } = await ask(user, { stack, isLeaving: next.kind === "leave" });
+            // A client that returns is a new command, with a new ticket.
+            const ticket = `${user}${leaves.get(user + stack) ?? 0}`;
+            const { ahead } = await ask(user, { stack, ticket, isLeaving: next.kind === "leave" });
+            if (next.kind === "leave")
+              leaves.set(user + stack, (leaves.get(user + stack) ?? 0) + 1);
             const own = line.find((entry) => entry.user === user && entry.stack === stack);
             line = line.filter((entry) =>
               entry === own ? next.kind === "ask" : entry.untilMs > now(),
@@ -93,6 +98,12 @@ describe("the deploy queue", () => {
     assert.equal((await ask("", { stack: "blog", waitsForTransient: true })).release, 4);
     elect();
     assert.deepEqual((await ask("b")).ahead, ["a"]);
+  });
+
+  it("gives no place to a renewal that arrives after the ticket was given up", async () => {
+    const { ask } = aLeader();
+    for (const isLeaving of [false, true, false]) await ask("a", { isLeaving });
+    assert.deepEqual((await ask("b")).ahead, []);
   });
 
   it("refuses a ticket too many, and keeps the others", async () => {
