@@ -31,9 +31,10 @@ export function webhookMethods({
   clock,
   proxies,
 }: ControlDeps & { readonly proxies?: Proxies | undefined }): Pick<ControlMethods, Methods> {
+  const hasNamedReceivers = () => Boolean(store.view().cluster()?.receivers);
   const stored = (name: string): Webhook => {
     const webhook = findReceiver(store.view().cluster(), name);
-    if (!webhook) throw noWebhook(name);
+    if (!webhook) throw noWebhook(name, hasNamedReceivers());
     return webhook;
   };
   const sendTestMessage = async (target: Webhook): Promise<void> => {
@@ -75,7 +76,7 @@ export function webhookMethods({
     },
     async unsetWebhook({ receiver = "" }) {
       await readBarrier();
-      if (receiver) stored(receiver);
+      if (receiver || hasNamedReceivers()) stored(receiver);
       await store.update((tx) => removeReceiver(tx, receiver));
       return { webhook: null };
     },

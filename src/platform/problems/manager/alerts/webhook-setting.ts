@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import {
   alertSeverities,
+  defaultReceiver,
   requiredKindOf,
   webhookKinds,
   webhookKindsText,
@@ -101,10 +102,11 @@ export function withoutSecret(webhook: Webhook): Webhook {
   };
 }
 
-export function noWebhook(receiver = ""): ClusterError {
-  const text = receiver
-    ? `the swarm has no receiver ${receiver.slice(0, 80)}: "skep swarm webhook ls" lists them`
-    : 'the swarm has no webhook: set one with "skep swarm webhook set"';
+export function noWebhook(receiver: string, hasOthers: boolean): ClusterError {
+  const text =
+    receiver || hasOthers
+      ? `the swarm has no receiver ${receiver.slice(0, 80) || defaultReceiver}: "skep swarm webhook ls" lists the names for --receiver`
+      : 'the swarm has no webhook: set one with "skep swarm webhook set"';
   return new ClusterError("NOT_FOUND", text);
 }
 

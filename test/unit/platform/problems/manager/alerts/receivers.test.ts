@@ -181,6 +181,8 @@ describe("skep swarm webhook, with receivers", () => {
     );
     assert.match(await skep("show -r on-call"), /After: +300s/);
     assert.match(await skep("unset"), /default is removed.*no receiver gets/s);
+    for (const line of ["unset", "test"])
+      assert.match(await skep(line, 1), /no receiver default: "skep swarm webhook ls"/);
     assert.match(await skep("unset -r on-call"), /no webhook now/);
     assert.doesNotMatch(JSON.stringify(cluster()), /hush/);
   });
