@@ -1,5 +1,6 @@
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { specName } from "../../model/object-name.ts";
+import { declaredOwnerOf } from "../../model/volumes/owner.ts";
 import { findContainer } from "../find-container.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import type { CallerPermissions } from "./permissions.ts";
@@ -81,7 +82,8 @@ async function findSubject(
       return named(labels["com.docker.swarm.service.name"], labels[stackLabel]);
     }
     case "/swarm/volumes": {
-      const stack = (await cluster.listVolumes({ ref })).volumes[0]?.ownerStack;
+      const [volume] = (await cluster.listVolumes({ ref })).volumes;
+      const stack = volume && (declaredOwnerOf(volume) || volume.ownerStack);
       return stack ? named(ref, stack) : undefined;
     }
     default:

@@ -380,7 +380,11 @@ describe("the console's service page, terminal and stack editor", function () {
       for (const [path, text, want] of [
         // The right for the routes of store_web is missing.
         ["services/store_web", "store_web.1", /^Scale$/],
-        ["services/store_db", "store_db.1", /^Change image,.*Restart,.*Scale,Set autoscaling$/],
+        [
+          "services/store_db",
+          "store_db.1",
+          /^Change image,.*Restart,.*Scale,Set autoscaling,Terminal$/,
+        ],
         ["nodes/h2", "Labels", /^$/],
         ["stacks", "store_web", /^New stack$/],
         ["stacks/store", "API_KEY", /Remove,Roll back,Run now,Show and edit$/],

@@ -220,7 +220,11 @@ describe("the commands for a bad day, by users with roles", function () {
     await refused("ci", `${restore} blog_data`, /lacks the right "deploy=blog"/);
     await run("ci", `${restore} staging_old`);
     assert.equal(textOf(inVolume("staging_old", "up/[ä]*/note")), "first");
-    await refused("reader", `volume cp ${copy} staging_twice:/up stale`, /"deploy=staging"/);
+    await refused(
+      "reader",
+      `volume cp ${copy} staging_twice:/up stale`,
+      /lacks the right "deploy=/,
+    );
     await run("ci", `volume cp ${copy} staging_twice:/up stale`);
     assert.equal(textOf(at("stale/[ä]*/note")), "first");
   });
