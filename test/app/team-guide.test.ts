@@ -218,6 +218,19 @@ describe("the team of the guide, over SSH", function () {
     assert.equal(await served(), "7\n");
   });
 
+  it("does not take back a rollback with the pushes that had started before it", async () => {
+    await commit("8", "sleep 15");
+    await commit("9");
+    const jobs = [job("8")];
+    await untilLogged("8", /sh \/app\/build/);
+    jobs.push(job("9"));
+    await untilLogged("9", /Waiting for/);
+    await team.bob.run("skep stack rollback shop");
+    await Promise.all(jobs);
+    for (const page of ["8", "9"]) assert.match(logOf(page), /was rolled back by bob/);
+    assert.equal(await served(), "6\n");
+  });
+
   it("sends each receiver only its own alerts", async () => {
     const { host } = cluster.first;
     const main = new URL("../support/programs/webhook-receiver-main.js", import.meta.url);

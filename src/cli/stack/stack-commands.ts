@@ -235,15 +235,20 @@ async function deploy(session: DiffSession, name: string, flags: DeployFlags): P
   if (flags.dryRun) return await preview(session, name, flags);
   const files = await loadComposeFiles(flags);
   checkStackName(name);
-  await inTurn(session, name, { ...flags, folder: files.folder }, async (turn) => {
-    const planned = await planFiles(showingBuilds(turn.session), name, files, flags);
-    session.setUnfinished?.("run the command again to deploy the rest");
-    // The lines of `stack deploy` are notices, so the events of its release add nothing.
-    const quietSession = showingEvents<ReleaseEvent | WaitEnd>(turn.session, (event) => {
-      if (event.kind === "service-awaited") showingServices(session).emit(event);
-    });
-    await deployStack(quietSession, planned, flags, turn.leave);
-  });
+  await inTurn(
+    session,
+    name,
+    { ...flags, folder: flags.build ? files.folder : undefined },
+    async (turn) => {
+      const planned = await planFiles(showingBuilds(turn.session), name, files, flags);
+      session.setUnfinished?.("run the command again to deploy the rest");
+      // The lines of `stack deploy` are notices, so the events of its release add nothing.
+      const quietSession = showingEvents<ReleaseEvent | WaitEnd>(turn.session, (event) => {
+        if (event.kind === "service-awaited") showingServices(session).emit(event);
+      });
+      await deployStack(quietSession, planned, flags, turn.leave);
+    },
+  );
 }
 
 /** Prints the changes and, for `--dry-run`, where the tasks would run. */

@@ -15,7 +15,13 @@ import { expiryText } from "../stacks/expiries.ts";
 import { createRelease } from "../stacks/release-calls.ts";
 import { explainRefusal, readRights } from "./authorize.ts";
 import type { DeployContext, DeployEvent, DeployOptions } from "./context.ts";
-import { explainOvertaking, Overtaken } from "./overtaken.ts";
+import {
+  decisionSince,
+  explainOvertaking,
+  hasOnlyCommit,
+  isCovered,
+  Overtaken,
+} from "./overtaken.ts";
 import { planRelease } from "./plan-release.ts";
 import { prefetchStack } from "./prefetch.ts";
 import { readInputs } from "./read-inputs.ts";
@@ -117,16 +123,23 @@ async function runSteps(context: DeployContext, turn?: Turn<unknown>): Promise<D
   const { stack } = project;
   const inputs = await readInputs(context);
   const { checkoutDeploy, running } = inputs;
+  const atStart = turn?.releasesAtStart;
+  const decision = atStart && decisionSince(running.releases, atStart.newest);
+  if (decision)
+    throw new Error(
+      `stack ${stack} ${decision} after this deploy had started, so nothing was deployed; run the command again if you still want it`,
+    );
   const { plan, request, built, recentServices } = await planRelease(context, inputs);
   const findings = checkoutDeploy?.findings ?? missingValues(inputs.compose.redeploy);
   const guard = undoGuard(running.releases, findings, built.model);
   const ticketed = { ...request, ...(turn && { Ticket: turn.ticket }) };
-  const created = await submitRelease(session, stack, ticketed, options, { guard }).catch(
-    (error: unknown) => {
-      const names = request.Services.map(({ Spec }) => Spec.Name);
-      return explainOvertaking(error, names, running.releases, turn?.releaseAtStart ?? Infinity);
-    },
-  );
+  const names = request.Services.map(({ Spec }) => Spec.Name);
+  const mayBeOvertaken =
+    atStart !== undefined &&
+    isCovered(names, running.releases, atStart.ended) &&
+    hasOnlyCommit(request, options, inputs.compose.redeploy.groups[0].inputs.Shell);
+  const submitting = submitRelease(session, stack, ticketed, options, { guard });
+  const created = await (mayBeOvertaken ? submitting.catch(explainOvertaking) : submitting);
   turn?.submitted();
   if (!options.dryRun) await checkoutDeploy?.sentFiles?.save();
   for (const line of keptFileLines(created.KeptFiles, project.draft ? undefined : plan))

@@ -21,12 +21,18 @@ export interface QueueOptions {
   readonly folder?: string | undefined;
 }
 
+/** The numbers of the stack's newest release, and of the newest that had ended, when a deploy took its ticket. */
+export interface ReleasesAtStart {
+  readonly newest: number;
+  readonly ended: number;
+}
+
 export interface Turn<Session> {
   /** The session for the work. While it asks the user a question, later deploys may go ahead. */
   readonly session: Session;
   readonly hasWaited: boolean;
-  /** The newest release that had ended when the deploy took its ticket. */
-  readonly releaseAtStart: number;
+  /** Undefined if the cluster has no queue. */
+  readonly releasesAtStart: ReleasesAtStart | undefined;
   /** Lets the next deploy go on, which otherwise happens when the work ends. */
   readonly leave: () => void;
   /** For a release's request, which gives up the ticket. Call `submitted` once the leader has accepted it. */
@@ -55,7 +61,7 @@ export async function inTurn<Session extends OperationSession, T>(
         return await work({
           session: ticket.yieldingWhileAsking(session),
           hasWaited,
-          releaseAtStart: ticket.releaseAtStart ?? Infinity,
+          releasesAtStart: ticket.releasesAtStart,
           leave: () => void ticket.leave(),
           ticket: ticket.id,
           submitted: () => ticket.noteGivenUp(),
@@ -131,7 +137,7 @@ class Ticket {
   /** False once the daemon or its leader has turned out to be of the previous release. */
   hasQueue = true;
   waitsForTransient = false;
-  releaseAtStart: number | undefined;
+  releasesAtStart: ReleasesAtStart | undefined;
   readonly #session: OperationSession;
   readonly #left = new AbortController();
   #isTaken = false;
@@ -154,7 +160,11 @@ class Ticket {
     try {
       const queue = await this.#session.client.releases.joinQueue(this.stack, body, { signal });
       this.#isTaken = this.id !== "";
-      this.releaseAtStart ??= queue.EndedRelease;
+      const { Release, EndedRelease: ended } = queue;
+      this.releasesAtStart ??= {
+        newest: Release?.Transient === false ? Release.Number : ended,
+        ended,
+      };
       return queue;
     } catch (error) {
       if (!hasReason(error, "unknown-route") && !hasReason(error, "older-leader")) throw error;
