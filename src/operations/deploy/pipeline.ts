@@ -12,7 +12,7 @@ import { inTurn, type Turn } from "../releases/in-turn.ts";
 import { retryIfStackChanged, submitRelease } from "../releases/submit.ts";
 import { notice, type OperationSession, warning } from "../session.ts";
 import { expiryText } from "../stacks/expiries.ts";
-import { createRelease } from "../stacks/release-calls.ts";
+import { createRelease, listReleases } from "../stacks/release-calls.ts";
 import { explainRefusal, readRights } from "./authorize.ts";
 import type { DeployContext, DeployEvent, DeployOptions } from "./context.ts";
 import {
@@ -124,11 +124,8 @@ async function runSteps(context: DeployContext, turn?: Turn<unknown>): Promise<D
   const inputs = await readInputs(context);
   const { checkoutDeploy, running } = inputs;
   const atStart = turn?.releasesAtStart;
-  const decision = atStart && decisionSince(running.releases, atStart.newest);
-  if (decision)
-    throw new Error(
-      `stack ${stack} ${decision} after this deploy had started, so nothing was deployed; run the command again if you still want it`,
-    );
+  if (atStart && decisionSince(running.releases, atStart.newest))
+    await throwIfDecided(session, stack, atStart.newest);
   const { plan, request, built, recentServices } = await planRelease(context, inputs);
   const findings = checkoutDeploy?.findings ?? missingValues(inputs.compose.redeploy);
   const guard = undoGuard(running.releases, findings, built.model);
@@ -150,6 +147,16 @@ async function runSteps(context: DeployContext, turn?: Turn<unknown>): Promise<D
   const outcome = await awaitSubmitted(session, created, options, known);
   const routes = outcome.state === "serving" ? await readRoutes(session, stack) : [];
   return { ...outcome, created, plan, routes };
+}
+
+// Reads the releases again, because prefetched ones may be older than the ticket.
+async function throwIfDecided(session: OperationSession, stack: string, newestAtStart: number) {
+  session.client.responseCache = undefined;
+  const decision = decisionSince(await listReleases(session, stack), newestAtStart);
+  if (decision === undefined) return;
+  throw new Error(
+    `stack ${stack} ${decision} after this deploy had started, so nothing was deployed; run the command again if you still want it`,
+  );
 }
 
 async function warnOfArchitectures(

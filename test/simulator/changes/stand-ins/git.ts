@@ -18,6 +18,8 @@ export const isNeverInGit: typeof files.isNeverInGit = (_, path) => isPrivate(pa
 export const gitTracks: typeof files.gitTracks = (_, path) => !isPrivate(path);
 export const gitCommitOf: typeof commits.gitCommitOf = async (folder) => hashIn(folder);
 
+export const checkoutDigest: typeof commits.checkoutDigest = gitCommitOf;
+
 export const identifyProjectFolder: typeof commits.identifyProjectFolder = async (Folder) => ({
   Folder,
   RepositoryMarks: ["root:0"],
