@@ -11,6 +11,15 @@ export function pause(interrupted: AbortSignal, ms: number): Promise<boolean> {
   });
 }
 
+/** Runs `step` every `ms` milliseconds until `ended` is aborted, beside the command's own work. */
+export async function repeatUntil(
+  ended: AbortSignal,
+  ms: number,
+  step: () => Promise<void>,
+): Promise<void> {
+  while (await pause(ended, ms)) await step();
+}
+
 const pauseMsMax = 2_000;
 const pauseToPollRatio = 4;
 

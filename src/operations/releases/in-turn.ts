@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import type { QueueJson } from "../../api/wire/deploy-queue.ts";
 import { clientName } from "../../client/connection/client-name.ts";
 import { hasReason } from "../../client/routes/api-error.ts";
-import { pause } from "../pause.ts";
+import { pause, repeatUntil } from "../pause.ts";
 import { checkoutDigest } from "../project/git-commit.ts";
 import { withRetry } from "../retry-request.ts";
 import { Interrupted, notice, type OperationSession } from "../session.ts";
@@ -201,12 +201,12 @@ class Ticket {
     return this.#leaving;
   }
 
-  async #renewUntilLeft(): Promise<void> {
-    while (await pause(this.#left.signal, renewMs)) {
+  #renewUntilLeft(): Promise<void> {
+    return repeatUntil(this.#left.signal, renewMs, async () => {
       // The deploy's own requests report an unreachable cluster.
       const signal = AbortSignal.any([this.#left.signal, AbortSignal.timeout(2 * renewMs)]);
       if (!this.#isAsking) await this.renew(signal).catch(() => {});
-    }
+    });
   }
 
   async #giveUp(): Promise<void> {

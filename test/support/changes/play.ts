@@ -71,6 +71,13 @@ export class Play {
     const refusal = command.refusal?.();
     if (exitCode !== 0) {
       this.events.push("refusal");
+      if (
+        meanwhile?.kind === "rollback" &&
+        /was rolled back by .* run the command again/.test(output)
+      ) {
+        assert.deepEqual([after.services, after.production], [before.services, before.production]);
+        return await this.#run(action, command);
+      }
       assert.match(
         output,
         output.includes("restore:shop")

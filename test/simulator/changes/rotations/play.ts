@@ -11,6 +11,9 @@ import { cancelRelease, rollBack } from "./rollbacks.ts";
 import type { Action, Deploy, RotationsScenario, Step, Version } from "./scenario.ts";
 import { Team } from "./team.ts";
 
+/** After this long, a user interrupts a command that waits for a hanging release. */
+const patienceMs = 5_000;
+
 /** Runs rotations by every path, with deploys, rollbacks and cancels between them. */
 export class RotationsPlay {
   readonly story: string[];
@@ -160,7 +163,12 @@ export class RotationsPlay {
       ? `-p shop ${key}=${value}`
       : `shop_${key} ${owner.pathOf("new.key")}`;
     const mayFail = origin === "wrong" || team.isMigrationHanging;
+    const waits = team.isMigrationHanging && isVariable(key);
+    const { interruptAfterMs } = team.ground;
+    if (waits) team.ground.interruptAfterMs = patienceMs;
     const reply = await team.clients.skep("owner", `${command} ${line}`);
+    team.ground.interruptAfterMs = interruptAfterMs;
+    if (waits) assert.match(reply.text, /^Waiting for release .*--cancel.*nothing was deployed/s);
     assert.ok(mayFail || !reply.hasFailed, `a sound command fails: ${reply.text}`);
     await team.check(reply, { writes: { [key]: value }, ...(isVariable(key) && this.#rerun()) });
     if (!reply.hasFailed) this.events.push(command);

@@ -6,6 +6,9 @@ export async function pause(interrupted: AbortSignal, ms: number): Promise<boole
   return !interrupted.aborted;
 }
 
+/** Does nothing: simulated time passes only while the command itself waits. */
+export async function repeatUntil(): Promise<void> {}
+
 export function adaptivePollDelay(
   interrupted: AbortSignal,
   leastMs: number,
