@@ -43,7 +43,10 @@ export function addUserCommands(program: Command, open: OpenSession): void {
     .command("add")
     .description("Add a user on every manager, and print what the user needs to log in")
     .argument("<name>", "also the common name of the user's TLS certificates")
-    .argument("<right...>", "such as admin, read, read=STACK, deploy=STACK, route=HOST or secret=NAME")
+    .argument(
+      "<right...>",
+      "such as admin, read, read=STACK, deploy=STACK, route=HOST or secret=NAME",
+    )
     .option("--key <file>", "file with public ssh keys, or - for standard input", collect)
     .action((name: string, rights: string[], flags: ChangeFlags) =>
       createOrUpdateUser(open(), "create", name, rights, flags),

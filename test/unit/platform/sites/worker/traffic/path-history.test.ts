@@ -36,7 +36,9 @@ describe("the history of a node's paths", () => {
   const add = (...paths: string[]) => history.add(clock.now(), [["shop", topOf(paths)]]);
   const pathsOf = async (agoMs: number, endAgoMs = 0, key = "shop") => {
     const top = await history.top(new Set([key]), clock.now() - agoMs, clock.now() - endAgoMs + 1);
-    return top.paths.map(({ name, requests }) => `${name}:${requests}`).sort();
+    return top.paths
+      .map(({ name, requests }) => `${name}:${requests}`)
+      .sort((a, b) => a.localeCompare(b));
   };
   const files = () => readdirSync(folder).filter((name) => name !== "start");
 
