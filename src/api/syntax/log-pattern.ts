@@ -12,7 +12,7 @@ export interface MatchContext {
 
 /**
  * The response header that confirms that `grep` was applied. dockerd ignores the parameter. Its value is "context" if
- * `before` and `after` were applied too, which 0.8.0 ignores.
+ * `before` and `after` were applied too, which the previous release ignores.
  */
 export const searchedHeader = "skep-searched";
 

@@ -105,7 +105,7 @@ export interface WebhookSpecJson {
 
 /** The response of GET and POST /swarm/webhook, and to POST /swarm/webhook/test. */
 export interface WebhookJson {
-  /** 0.8.0 lacks these three. */
+  /** The previous release lacks these three. */
   readonly Receiver?: string;
   readonly Scope?: AlertScopeJson;
   readonly Severity?: string;

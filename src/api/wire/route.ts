@@ -99,7 +99,7 @@ export interface RequestRowJson extends RequestCountsJson {
 export interface RouteTopJson {
   /** The routes that match `name`, with their current traffic. */
   Routes: { Route: string; ServiceName: string; Traffic: CurrentTrafficJson | null }[];
-  /** How long ago the range begins, and ends. 0.8.0 ignores `until`, and lacks the latter. */
+  /** How long ago the range begins, and ends. The previous release ignores `until`, and lacks the latter. */
   Seconds: number;
   EndSeconds?: number;
   /** Whether some counts are estimates from a sample. */

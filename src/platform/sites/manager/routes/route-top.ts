@@ -50,7 +50,7 @@ export function routeTop(
       warnings.push(missingNodeWarning(node, report));
       continue;
     }
-    // 0.8.0 would pass off its last hour as any range.
+    // The previous release would pass off its last hour as any range.
     if (
       report.historySeconds === undefined &&
       (endSeconds > 0 || request.seconds > recentSeconds)
