@@ -170,6 +170,9 @@ describe("backups of volumes", function () {
     // On a busy machine the node would be down before the CLI has started.
     await site.manager.api("POST", "/swarm/volumes/data/backup");
     assert.match((await site.ended(site.large)).Error, /went down/);
+    // With such short heartbeats, the node can be down while its host's last answer still counts.
+    const isSilent = async () => !/answers/.test((await site.volume()).Note);
+    await until("the host is silent", 60_000, isSilent, 500);
     await volume("restore", "--all");
     assert.equal((await site.volume()).Hostname, nameOf(site.small));
     await site.writes(site.small);
