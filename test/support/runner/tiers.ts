@@ -52,9 +52,7 @@ export const ciFiles = [
   "integration/deploys/stack",
   "integration/hosts/machine-shutdown",
   "integration/hosts/unhandled-rejections",
-  "integration/images/image-sharing",
   "integration/images/registries",
-  "integration/membership/moved-managers",
   "integration/membership/roles",
   "integration/monitoring/alerts",
   "integration/monitoring/metrics",
@@ -62,19 +60,18 @@ export const ciFiles = [
   "integration/networks/encryption",
   "integration/routes/routes",
   "integration/services/autoscale",
-  "integration/services/revisions",
-  "integration/services/rollbacks",
   "integration/services/names-and-updates",
   "integration/services/rolling-update",
   "integration/services/service-exec",
   "integration/services/service-logs",
   "integration/services/service-options",
   "integration/upgrades/leader-last",
-  "integration/upgrades/outdated-programs",
   "integration/upgrades/previous-release",
   "integration/upgrades/previous-script",
-  "integration/volumes/simulated-scenarios",
   "integration/volumes/volume-move",
+  "simulation/cluster-sim",
+  "simulation/orchestration",
+  "simulation/raft-sim",
 ];
 
 export function tierOf(file: string): Tier {
@@ -83,8 +80,6 @@ export function tierOf(file: string): Tier {
     case "unit":
     case "contract":
       return isListed(file, slowFiles) || needsRoot(file) ? "ci" : "fast";
-    case "simulation":
-      return "ci";
     case "arm64":
       return "arm64";
     default:

@@ -71,7 +71,7 @@ table("tierOf", tierOf, {
   "a file whose name only starts like a slow one": ["contract/acme-new", "fast"],
   "a file in a slow folder": ["unit/cli/env/new", "ci"],
   "a file that needs root": ["unit/image/unpack", "ci"],
-  "a new simulation": ["simulation/new", "ci"],
+  "a new simulation": ["simulation/new", "full"],
   "the cluster": ["integration/membership/cluster", "smoke"],
   "a new test of real daemons": ["integration/routes/new", "full"],
   "a new scenario": ["app/cluster", "full"],
@@ -87,7 +87,7 @@ table("partOf", partOf, {
 const [fast, smoke, ci, full] = [
   "unit/new",
   "integration/membership/cluster",
-  "simulation/new",
+  "simulation/raft-sim",
   "integration/membership/new",
 ];
 
