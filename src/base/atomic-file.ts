@@ -1,4 +1,13 @@
-import { type FileHandle, mkdir, open, readdir, rename, rm, writeFile } from "node:fs/promises";
+import {
+  type FileHandle,
+  mkdir,
+  open,
+  opendir,
+  readdir,
+  rename,
+  rm,
+  writeFile,
+} from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { errnoCode } from "./errors.ts";
 
@@ -60,16 +69,21 @@ export async function setMarker(path: string, isSet: boolean): Promise<void> {
   await syncFolder(dirname(path));
 }
 
-/** Like `mkdir -p`, but fsyncs the parent of each folder it creates. */
+/**
+ * Like `mkdir -p`, but syncs each folder's name before anything is put into it. Only an empty folder can therefore be
+ * left unsynced by a call that has failed or was killed, and such a folder is synced again.
+ */
 export async function makeFolderDurably(path: string, mode = 0o777): Promise<void> {
-  const firstCreated = await mkdir(resolve(path), { recursive: true, mode });
-  if (firstCreated === undefined) return; // The folder already existed.
-  // Walk up from `path` to the topmost new folder.
-  let created = resolve(path);
-  while (created.length >= firstCreated.length) {
-    await syncFolder(dirname(created));
-    created = dirname(created);
+  const folder = resolve(path);
+  try {
+    await using entries = await opendir(folder);
+    if ((await entries.read()) !== null) return;
+  } catch (error) {
+    // `mkdir` reports the other errors, and accepts a folder that may not be listed.
+    if (errnoCode(error) === "ENOENT") await makeFolderDurably(dirname(folder), mode);
+    await mkdir(folder, { recursive: true, mode });
   }
+  await syncFolder(dirname(folder));
 }
 
 /** Makes renames and creations in a folder durable. */

@@ -1,3 +1,4 @@
+import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import {
   makeFolderDurably,
@@ -39,6 +40,22 @@ durableChanges("the atomic file operations", {
     },
     read: readFiles,
     states: [{}, { "a/b/marker": "" }, {}],
+  },
+  "create folders, with a retry after a failure": {
+    async change(folder) {
+      const create = () => makeFolderDurably(join(folder, "a/b"));
+      await create().catch(create);
+    },
+    read: (folder) => existsSync(join(folder, "a/b")),
+    states: [false, true],
+  },
+  "create folders that a killed process has left unsynced": {
+    async change(folder) {
+      mkdirSync(join(folder, "a"));
+      await makeFolderDurably(join(folder, "a/b"));
+    },
+    read: (folder) => existsSync(join(folder, "a/b")),
+    states: [false, true],
   },
   "put a tree in place": {
     async change(folder) {
