@@ -15,17 +15,23 @@ interface CertificateRequest {
   readonly name: string;
   readonly days: number;
   readonly extensions: readonly string[];
+  /** Whether a key that is already in the folder is used instead of a new one. */
+  readonly keepsKey?: boolean;
 }
 
 /** The CA's lifetime: 20 years. */
 export const caDays = 7300;
 const caFiles = { cert: "ca.pem", key: "ca-key.pem" };
 
-/** Creates the API's CA in `folder`, unless it has one. Returns whether it did. */
+/**
+ * Creates the API's CA in `folder`, unless its certificate is there. Returns whether it did. An interrupted run leaves
+ * at most the key, and the next one completes the CA with it.
+ */
 export async function ensureCa(folder: string): Promise<boolean> {
-  if (Object.values(caFiles).some((file) => existsSync(join(folder, file)))) return false;
+  if (existsSync(join(folder, caFiles.cert))) return false;
   const extensions = ["basicConstraints=critical,CA:TRUE", "keyUsage=critical,keyCertSign"];
-  await issue({ folder, files: caFiles, name: "Skep API CA", days: caDays, extensions }, []);
+  const name = "Skep API CA";
+  await issue({ folder, files: caFiles, name, days: caDays, extensions, keepsKey: true }, []);
   return true;
 }
 
@@ -95,34 +101,28 @@ async function issueWithCa(caFolder: string, request: CertificateRequest): Promi
 // Works in a temporary folder, so that a failure leaves earlier files as they are. With empty `signerArgs`, the
 // certificate is self-signed.
 async function issue(
-  { folder, files, name, days, extensions }: CertificateRequest,
+  { folder, files, name, days, extensions, keepsKey }: CertificateRequest,
   signerArgs: readonly string[],
 ): Promise<void> {
   await makeFolderDurably(folder);
   const tempFolder = mkdtempSync(join(folder, ".new-"));
   try {
-    const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-    await writeFileAtomic(
-      join(tempFolder, files.key),
-      privateKey.export({ type: "pkcs8", format: "pem" }),
-      0o600,
-    );
+    const isKeyKept = keepsKey && existsSync(join(folder, files.key));
+    const keyPath = join(isKeyKept ? folder : tempFolder, files.key);
+    const certPath = join(tempFolder, files.cert);
+    if (!isKeyKept) {
+      const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+      await writeFileAtomic(keyPath, privateKey.export({ type: "pkcs8", format: "pem" }), 0o600);
+    }
     openssl([
       ...["req", "-x509", "-config", "/dev/null", "-utf8", "-subj", `/CN=${name}`, ...signerArgs],
-      ...[
-        "-days",
-        String(days),
-        "-key",
-        join(tempFolder, files.key),
-        "-out",
-        join(tempFolder, files.cert),
-      ],
+      ...["-days", String(days), "-key", keyPath, "-passin", "pass:", "-out", certPath],
       ...["subjectKeyIdentifier=hash", ...extensions].flatMap((text) => ["-addext", text]),
     ]);
-    if (signerArgs.length === 0)
-      backdateCa(join(tempFolder, files.cert), join(tempFolder, files.key));
-    for (const file of Object.values(files))
-      await syncAndRename(join(tempFolder, file), join(folder, file));
+    if (signerArgs.length === 0) backdateCa(certPath, keyPath);
+    // The key goes first: a CA's certificate without its key looks like the copy that other managers get.
+    await syncAndRename(keyPath, join(folder, files.key));
+    await syncAndRename(certPath, join(folder, files.cert));
   } finally {
     rmSync(tempFolder, { recursive: true, force: true });
   }
