@@ -37,7 +37,7 @@ export class LayerStore {
   readonly #fileBytes = new Map<string, number>();
   readonly #syncLock: BackgroundSyncLock = { isTaken: false };
   readonly #flushing = new CoalescedRun(() => this.#syncAdopted());
-  /** How many layers `adopt` has added, and how many of those have been synced to disk. */
+  /** How many layers were left for `flush` to sync, and how many of those it has synced. */
   readonly #adopted = { count: 0, synced: 0 };
   #sequence = 0;
 
@@ -243,6 +243,10 @@ export class LayerStore {
       }
       await syncFolder(this.#folder);
       return { digest, size };
+    } catch (error) {
+      // The layer or its outline may be in place already, and a retry would then find nothing to do.
+      this.#adopted.count += 1;
+      throw error;
     } finally {
       await sync?.close();
       if (!isRenamed) await removeFolder(temporary);

@@ -23,7 +23,7 @@ export interface DurableChange {
   readonly states: readonly [unknown, ...unknown[]];
   /** What `read` may also return until the last acknowledgement. */
   readonly between?: readonly unknown[];
-  /** Steps that never fail in the test, because the program ignores their failure on purpose. */
+  /** Steps that never fail in the test, because the program ignores their failure on purpose, or other rows cover it. */
   readonly spares?: RegExp;
   /** The error of a failing step, if it is not EIO. */
   readonly errorCode?: string;

@@ -3,19 +3,24 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
+import { goArchitecture } from "../../../src/base/architectures.ts";
 import { systemClock as clock } from "../../../src/base/clock.ts";
 import { silentLogger as log } from "../../../src/base/log.ts";
 import { DamageMarks } from "../../../src/image/damage-marks.ts";
 import { PartialBlob } from "../../../src/image/downloads/partial-blob.ts";
 import { readIndex, writeIndex } from "../../../src/image/image-index.ts";
 import { ImageStore } from "../../../src/image/image-store.ts";
+import {
+  TaskImages,
+  type TaskImagesDeps,
+} from "../../../src/platform/images/worker/task-images.ts";
 import { durableChanges } from "../../support/disks/durable-changes.ts";
 import { readFiles, writeFiles } from "../../support/folders.ts";
 import { partOf } from "../../support/tables.ts";
 
 const diffId = digestOf("layer");
 const config = JSON.stringify({
-  architecture: "amd64",
+  architecture: goArchitecture(process.arch),
   os: "linux",
   rootfs: { diff_ids: [diffId] },
 });
@@ -65,9 +70,18 @@ durableChanges("the image store", {
       acknowledge();
       await store.remove("a:2");
     },
-    read: async (root) =>
-      (await open(root)).list().map((one) => [...one.repoTags, readLayer(root)]),
+    read: readImages,
     states: [[], [["a:1", "layer"]], [["a:2", "layer"]], []],
+  },
+  "lists an image from another node only with its content, also after a retry": {
+    given: open,
+    async change(root, _, unobserved) {
+      const store = await unobserved(() => open(root));
+      await fetchFromPeer(store).catch(() => fetchFromPeer(store));
+    },
+    read: readImages,
+    spares: /tmp|index|^fsync image$/,
+    states: [[], [["a:1", "layer"]]],
   },
   "caches a build step only with its layer": {
     given: open,
@@ -130,6 +144,31 @@ async function build({ layers, content }: ImageStore) {
   writeFiles(files, { file: "layer" });
   writeFileSync(outlineFile, outline);
   return await layers.adopt(files, outlineFile, partOf({ digest: diffId, size: 5, fileBytes: 5 }));
+}
+
+function fetchFromPeer(images: ImageStore): Promise<unknown> {
+  const sources = [{ nodeId: "node2", address: "node2" }];
+  const located = { digest: digestOf(config), holders: ["node2"], sources, tag: null };
+  async function* serverStream() {
+    yield { data: Buffer.from("layer") };
+  }
+  const unary = async () => ({ documents: [Buffer.from(config)], layers: [layer] });
+  const deps = partOf<TaskImagesDeps>({
+    images,
+    catalog: {
+      locateImage: async () => partOf({ ...located, isClusterOnly: true }),
+      abandonFetch: async () => ({}),
+    },
+    openPeers: () => ({ unary: unary as never, serverStream: serverStream as never, stop() {} }),
+    onTransfers() {},
+    clock,
+    log,
+  });
+  return new TaskImages(deps).obtain("a:1", "", new AbortController().signal);
+}
+
+async function readImages(root: string) {
+  return (await open(root)).list().map((one) => [...one.repoTags, readLayer(root)]);
 }
 
 function readLayer(root: string): string | undefined {
