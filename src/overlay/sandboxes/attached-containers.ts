@@ -147,9 +147,9 @@ export class AttachedContainers {
     const sandbox = this.#sandboxes.get(containerId);
     // The address is free only now that the link is gone.
     if (after.attachments.length === 0) {
+      await this.#store.remove(containerId);
       this.#containers.delete(containerId);
       this.#sandboxes.delete(containerId);
-      await this.#store.remove(containerId);
     } else {
       await this.#store.save(after);
       this.#put(after);

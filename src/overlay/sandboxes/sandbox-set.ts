@@ -256,9 +256,9 @@ export class SandboxSet {
       await tryIn(path, "ip", ["-force", "-batch", "-"], lines.join(""));
     }
     removeNamespaceFile(path);
+    await this.#store.remove(record.containerId);
     // The address on the egress bridge is free only now that the links are gone.
     this.#sandboxes.delete(record.containerId);
-    await this.#store.remove(record.containerId);
     // Host ports and unused networks need a run over all networks of the node.
     let needsFullRun = record.hostPorts.length > 0;
     const syncs: Promise<void>[] = [];

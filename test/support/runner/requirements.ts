@@ -21,6 +21,7 @@ export const rootFiles = [
   "contract/image/registry-manners",
   "contract/restic",
   "contract/restic-damage",
+  "contract/sandbox-removal",
   "contract/volumes/commands",
   "unit/fuzz",
   "unit/image/image-store",
