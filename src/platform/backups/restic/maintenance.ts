@@ -1,6 +1,6 @@
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { renameDurably } from "../../../base/atomic-file.ts";
+import { makeFolderDurably, renameDurably } from "../../../base/atomic-file.ts";
 import { unlessMissing } from "../../../base/errors.ts";
 import { chargesForRequests, parseLocation, type ResticAccess } from "./access.ts";
 import { failedFor } from "./failure.ts";
@@ -115,7 +115,7 @@ export class Maintenance {
     const rest = files.filter((path) => !packs.includes(path));
     if (rest.length === 0 || parseLocation(access.location).kind !== "folder") return rest;
     const quarantine = join(access.location, "damaged");
-    await mkdir(quarantine, { recursive: true, mode: 0o700 });
+    await makeFolderDurably(quarantine, 0o700);
     for (const path of rest)
       await renameDurably(join(access.location, path), join(quarantine, basename(path)));
     await this.rebuildIndex(access, call);

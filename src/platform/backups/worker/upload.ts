@@ -22,11 +22,12 @@ import { FullBackupNeeded } from "./scratch.ts";
 export async function uploadCopies(
   members: readonly StagedMember[],
   upload: Upload,
+  measure = measureCopy,
 ): Promise<(UploadedMember & Marker)[]> {
   const { job, restic } = upload;
   const uploaded: UploadedMember[] = [];
   for (const member of members) {
-    const { placeholders, diskBytes } = await measureCopy(member.folder, job.signal);
+    const { placeholders, diskBytes } = await measure(member.folder, job.signal);
     const { snapshotId, totalBytes, unmodifiedFiles } = await uploadData(member, upload);
     uploaded.push({ ...member, snapshotId, fileBytes: totalBytes, diskBytes });
     if (unmodifiedFiles === placeholders) continue;
