@@ -1,9 +1,12 @@
 import { join } from "node:path";
 import { Readable } from "node:stream";
+import tar from "tar-stream";
 import { backupKeyHeader } from "../../../src/api/wire/swarm-backup.ts";
+import { fetchedHeader } from "../../../src/api/wire/volume-backup.ts";
 import { writeOutputFile } from "../../../src/cli/output/output-file.ts";
 import type { Session } from "../../../src/cli/session.ts";
 import { backup } from "../../../src/cli/swarm/swarm-backup.ts";
+import { fetchPath } from "../../../src/cli/volume/fetch-path.ts";
 import { packPath, unpackTo } from "../../../src/cli/volume/local-files.ts";
 import {
   contextsPath,
@@ -66,4 +69,33 @@ durableChanges("the CLI's files", {
     read: (folder) => readFiles(folder)["to/deep/a"],
     states: [undefined, "new"],
   },
+  "have a file from a backup before it is announced": {
+    change: (folder, acknowledge) => fetchInto(folder, false, [Buffer.from("new")], acknowledge),
+    read: (folder) => readFiles(folder)["conf"],
+    states: [undefined, "new"],
+  },
+  "have all or nothing of a folder from a backup": {
+    change(folder, acknowledge) {
+      const archive = tar.pack();
+      archive.entry({ name: "_data/conf/a" }, "1");
+      archive.entry({ name: "_data/conf/deep/b" }, "2");
+      archive.finalize();
+      return fetchInto(folder, true, archive, acknowledge);
+    },
+    read: (folder) => readFiles(join(folder, "conf")),
+    states: [{}, { a: "1", "deep/b": "2" }],
+  },
 });
+
+function fetchInto(
+  destination: string,
+  isFolder: boolean,
+  content: Iterable<Buffer> | AsyncIterable<unknown>,
+  print: () => void,
+): Promise<void> {
+  const fetched = { ID: "1", Time: "2026-01-01T00:00:00Z", Folder: isFolder, Mode: 0o644 };
+  const headers = { [fetchedHeader.toLowerCase()]: JSON.stringify(fetched) };
+  const fetch = async () => Object.assign(Readable.from(content), { headers });
+  const session = partOf<Session>({ client: { backups: { fetch: fetch as never } }, print });
+  return fetchPath(session, { volume: "data", path: "conf", destination });
+}

@@ -1,16 +1,21 @@
+import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { Readable } from "node:stream";
+import { text } from "node:stream/consumers";
 import { silentLogger as log } from "../../../src/base/log.ts";
 import { systemRandom } from "../../../src/base/random.ts";
 import { KeyFile } from "../../../src/ca/node/key-file.ts";
 import { newUnlockKey } from "../../../src/ca/unlock-key.ts";
 import { openRaftDisk } from "../../../src/daemon/cluster/raft-disk.ts";
+import { seedRaft } from "../../../src/daemon/cluster/restore.ts";
 import { loadInstanceName } from "../../../src/daemon/config/instance.ts";
 import { KeyVault } from "../../../src/daemon/keys/key-vault.ts";
 import type { MemberState } from "../../../src/daemon/state/member-file.ts";
 import { StateDir } from "../../../src/daemon/state/state-dir.ts";
 import { CaFixture } from "../../support/certificates/ca-fixtures.ts";
 import { durableChanges } from "../../support/disks/durable-changes.ts";
+import { FakeDisk } from "../../support/disks/fake-disk.ts";
 import { readFiles, writeFiles } from "../../support/folders.ts";
 
 const ca = new CaFixture(Date.now());
@@ -87,6 +92,46 @@ durableChanges("a manager's keys", {
       (await openVault(folder)).hasDataKeys ? readFiles(new StateDir(folder).raftLog) : "no keys",
     states: ["no keys", { beginning: "" }],
   },
+});
+
+// The log's files are too large to cut the power after every step, and a node discards an unfinished restore anyway.
+describe("the log of a restored swarm", () => {
+  let disk: FakeDisk;
+  beforeEach(async () => {
+    disk = new FakeDisk();
+    await disk.unobserved(() => keyFile(disk.root).save(first));
+  });
+  afterEach(() => disk.close());
+
+  async function seed(): Promise<void> {
+    const backup = { index: 5, snapshot: Readable.from([Buffer.from("state")]) };
+    const deps = { vault: await openVault(disk.root), log };
+    await seedRaft(new StateDir(disk.root).raft, { state: member, identity: first }, backup, deps);
+  }
+
+  it("survives a power cut once it is written", async () => {
+    await seed();
+    disk.cutPower();
+    const deps = { vault: await openVault(disk.root), log };
+    const { storage, snapshots } = await disk.unobserved(() =>
+      openRaftDisk(new StateDir(disk.root).raft, deps),
+    );
+    const { hardState, truncated } = storage.load();
+    await storage.close();
+    const stored = (await snapshots.list()).map((one) => text(snapshots.read(one)));
+    assert.deepEqual(await Promise.all(stored), ["state"]);
+    assert.deepEqual([hardState.commit, truncated.index], [1_000_005, 1_000_005]);
+  });
+
+  for (const [name, failing] of [
+    ["its snapshot", /^fsync .*snapshots$/],
+    ["its first record", /^write O_DSYNC/],
+  ] as const)
+    it(`fails if ${name} cannot be synced`, async () => {
+      const hasSnapshot = () => disk.steps.some((step) => step.endsWith(".snapshot"));
+      disk.failsAt = (step) => hasSnapshot() && failing.test(step);
+      await assert.rejects(seed(), /EIO/);
+    });
 });
 
 durableChanges("the data root", {
