@@ -51,6 +51,7 @@ export const requirements: Readonly<Record<string, readonly string[]>> = {
     "unit/runtime/record-exit",
     "unit/worker/containers/file-listings",
     "unit/platform/backups/worker/compare-folders",
+    "unit/platform/backups/worker/upload",
   ],
   openssl: [
     "contract/ca/api-ca",
