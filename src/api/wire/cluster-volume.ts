@@ -1,3 +1,5 @@
+import type { ImageFetchJson } from "./image-fetch.ts";
+
 /** An item of GET /swarm/volumes. An untracked volume (see `isTracked`) has one item per node. */
 export interface ClusterVolumeJson {
   /** The name, or "NAME@SERVICE" if several services have separate data under the same volume name. */
@@ -45,6 +47,8 @@ export interface TransferJson {
   TotalBytes: number;
   /** Set while the switch must wait for the host of a node that is down: why, and how to end the wait. */
   Wait?: string;
+  /** The images that the destination is fetching for the volume's users. */
+  Fetches?: readonly ImageFetchJson[];
 }
 
 /** A copy other than the valid one. */

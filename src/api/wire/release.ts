@@ -1,4 +1,5 @@
 import type { GuardFindingJson } from "./guard.ts";
+import type { ImageFetchJson } from "./image-fetch.ts";
 import type { BlockerJson, DatabaseJson, ServiceSpecJson } from "./service.ts";
 import type { InputsJson } from "./variables.ts";
 
@@ -206,6 +207,8 @@ export interface ReleaseProgressJson {
   readonly Blocker?: BlockerJson | null;
   /** In a transient release: the dependency that it waits for, and whether that waits for the transfer of a volume. */
   readonly Awaits?: DependencyJson & { readonly IsTransferring: boolean };
+  /** The downloads of its image, unless an earlier step shows them. */
+  readonly Fetches?: readonly ImageFetchJson[];
 }
 
 export interface ReleaseJson {

@@ -10,6 +10,7 @@ import type {
 } from "../../api/wire/volume-backup.ts";
 import { elapsedInWords } from "../../base/elapsed.ts";
 import { formatBytes } from "../../base/size.ts";
+import { fetchLines } from "./fetch-texts.ts";
 import { formatAge, parseTime, shortBackupId, shortId } from "./units.ts";
 
 // The web console uses this file too, so it must not import Node.js modules.
@@ -22,6 +23,7 @@ export function transferText({
   CopiedBytes,
   TotalBytes,
   Wait,
+  Fetches,
 }: TransferJson): string {
   if (Stage === "final" && Wait) return Wait;
   if (Stage === "final") {
@@ -30,6 +32,7 @@ export function transferText({
       : `stopping its tasks and switching to the copy on ${Hostname}`;
   }
   if (Kind === "use" || Kind === "empty") return `preparing ${Hostname}`;
+  if (Kind === "move" && Fetches) return fetchLines(Fetches).lines.join("; ");
   const verb = Kind === "move" ? "copying to" : "restoring on";
   if (TotalBytes === 0) return `${verb} ${Hostname}`;
   const percent = Math.min(100, Math.floor((100 * CopiedBytes) / TotalBytes));

@@ -22,7 +22,6 @@ import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import { changeNode, withState } from "../common/change-node.ts";
 import { noLongerLeader } from "../common/not-leader.ts";
-import { servicesWithImageChanges } from "../common/upcoming-images.ts";
 import { demoteIfTooOld } from "../features/manager-role.ts";
 import { AssignmentFeed } from "./assignment-feed.ts";
 import type { AssignmentPart } from "./assignment-index.ts";
@@ -353,7 +352,6 @@ export class Dispatcher {
       this.#missingHosts.apply(event);
       const hasOtherRelays = this.#relays.apply(event, this.#deps.store.view());
       if (event.table === "cluster" || hasOtherRelays) this.sessions.wakeAll();
-      for (const serviceId of servicesWithImageChanges(event)) this.#announceImages(serviceId);
       if (event.table !== "node") continue;
       const { id } = event.object;
       if (event.kind === "remove") {
@@ -366,13 +364,6 @@ export class Dispatcher {
       } else {
         this.sessions.wake(id);
       }
-    }
-  }
-
-  /** Wakes the sessions of the service's nodes, whose session messages list the images to prefetch. */
-  #announceImages(serviceId: string): void {
-    for (const { nodeId } of this.#deps.store.view().tasksOfService(serviceId)) {
-      this.sessions.wake(nodeId);
     }
   }
 }

@@ -2,7 +2,6 @@ import type { Peer } from "../../gen/skep/Peer.ts";
 import type { SessionMessageInput } from "../../gen/skep/SessionMessage.ts";
 import { logCollectorOf } from "../../model/log-collector.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { upcomingImages } from "../common/upcoming-images.ts";
 import { formerRaftIds } from "../membership/removed-members.ts";
 import { cachedTrustBundle } from "./root-bundle.ts";
 
@@ -13,7 +12,6 @@ export function baseSessionMessage(
   peers: readonly Peer[],
 ): SessionMessageInput {
   const cluster = view.cluster();
-  const upcoming = upcomingImages(view, nodeId);
   return {
     node: view.get("node", nodeId) ?? null,
     managers: peers.map((peer) => ({ peer, weight: 1 })),
@@ -21,6 +19,5 @@ export function baseSessionMessage(
     logCollector: logCollectorOf(cluster?.spec) ?? null,
     formerRaftIds: formerRaftIds(cluster, nodeId),
     ...(cluster?.users && { hasUsers: true }),
-    ...(upcoming.length === 0 ? {} : { upcomingImages: upcoming }),
   };
 }

@@ -5,12 +5,14 @@ import { hasEnded, type TaskJson } from "../../api/wire/task.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { encodeFilters } from "../../client/routes/filters.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
+import { fetchLines } from "../../client/text/fetch-texts.ts";
 import { progressLine } from "../../client/text/volume-texts.ts";
 import { pause } from "../pause.ts";
 import { progressReporter } from "../progress.ts";
 import { withRetry } from "../retry-request.ts";
 import { objectNames, taskLabel } from "../services/task-labels.ts";
 import { notice, type OperationSession, warning } from "../session.ts";
+import { readTaskFetches } from "../wait/task-fetches.ts";
 import { waitForRestarts } from "../wait/wait-for-restarts.ts";
 import { awaitAddressesGone } from "./floating-addresses.ts";
 import { readLeavingVolumes } from "./leaving-volumes.ts";
@@ -80,11 +82,13 @@ export async function waitUntilEmpty(
     for (const { ServiceID } of [...running, ...unconfirmed]) services.add(ServiceID ?? "");
     for (const { ID } of moving) seenMoving.add(ID);
     const arrived = moved.filter(({ ID }) => seenMoving.has(ID));
-    showProgress([
+    const fetches = fetchLines(await readTaskFetches(session, services));
+    const lines = [
       `${running.length} tasks on ${name}${isDown ? ", which is down" : ""}`,
       ...runs.map((run) => runText(run, name)),
       ...[...arrived, ...moving].map(progressLine),
-    ]);
+    ];
+    showProgress([...lines, ...fetches.lines], [...lines, ...fetches.logLines]);
     // A "switching" volume has not yet finished changing over to its new copy.
     const isSwitching = arrived.some(({ State }) => State === "switching");
     if (running.length + runs.length + moving.length + stuck.length === 0 && !isSwitching) {
@@ -95,7 +99,7 @@ export async function waitUntilEmpty(
       const unplaced = await warnOfUnplaced(session, services);
       const isMoved = ({ ID }: { ID: string }) => services.has(ID) && !unplaced.includes(ID);
       const untilMs = startMs + (timeoutMs ?? idleMs);
-      if (awaitsServices) await waitForRestarts(session, isMoved, { untilMs });
+      if (awaitsServices) await waitForRestarts(session, isMoved, { untilMs, logsFetches: true });
       return;
     }
     if (stuck.length === 0) lastUnblockedAtMs = session.now();

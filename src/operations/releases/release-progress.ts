@@ -1,4 +1,5 @@
 import type { ReleaseJson, ReleaseProgressJson } from "../../api/wire/release.ts";
+import { fetchLines } from "../../client/text/fetch-texts.ts";
 import { progressReporter } from "../progress.ts";
 import type { OperationSession } from "../session.ts";
 
@@ -29,9 +30,10 @@ export function releaseProgress(session: OperationSession): (release: ReleaseSta
     const stuckLines = [...firstSeen.values()].flatMap(({ line, sinceMs }) =>
       nowMs - sinceMs >= stuckMs ? line : [],
     );
+    const fetches = fetchLines(steps.flatMap(({ Fetches = [] }) => Fetches));
     showProgress(
-      [...head, ...shown.map(lineOf)],
-      [...head, ...steps.filter(hasEnded).map(lineOf), ...stuckLines],
+      [...head, ...shown.map(lineOf), ...fetches.lines],
+      [...head, ...steps.filter(hasEnded).map(lineOf), ...stuckLines, ...fetches.logLines],
     );
   };
 }

@@ -5,6 +5,7 @@ import type {
   ReleaseServiceJson,
 } from "../../api/wire/release.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
+import { fetchLines } from "../../client/text/fetch-texts.ts";
 import type { StackPlan } from "../../project/plan/plan-stack.ts";
 import { progressReporter } from "../progress.ts";
 import { withRetry } from "../retry-request.ts";
@@ -26,12 +27,10 @@ export async function followTransient(
   const { Stack, Number: number, Services } = created;
   let reported = 0;
   let wait = { title: "", untilMs: 0, show: progressReporter(session) };
-  const changeWhileWaiting = ({
-    Name,
-    Awaits,
-    Note,
-    Blocker,
-  }: ReleaseProgressJson): ChangeState => {
+  const changeWhileWaiting = (
+    { Name, Awaits, Note, Blocker }: ReleaseProgressJson,
+    steps: readonly ReleaseProgressJson[],
+  ): ChangeState => {
     if (Awaits === undefined) return { kind: "working", blockers: [] };
     const title = `${Awaits.Service} (${Awaits.Condition})`;
     const untilMs = session.now() + timeoutMs;
@@ -42,7 +41,9 @@ export async function followTransient(
       const message = `service ${Name} waited ${timeoutMs / 1000} s for ${title}; see \`skep service ps ${Awaits.Service}\`, and deploy again`;
       return { kind: "failed", message };
     }
-    wait.show([`Waiting for service ${title}`, ...(Note ? [Note] : [])]);
+    const head = [`Waiting for service ${title}`, ...(Note ? [Note] : [])];
+    const { lines, logLines } = fetchLines(steps.flatMap(({ Fetches = [] }) => Fetches));
+    wait.show([...head, ...lines], [...head, ...logLines]);
     return { kind: "working", blockers: [Blocker] };
   };
   // The value is the step that waits, while the release is in progress.
@@ -66,7 +67,7 @@ export async function followTransient(
     if (State === "deployed") return { change: { kind: "done" }, value: undefined };
     const next = Progress[passed];
     return {
-      change: next ? changeWhileWaiting(next) : { kind: "working", blockers: [] },
+      change: next ? changeWhileWaiting(next, Progress) : { kind: "working", blockers: [] },
       value: next,
     };
   };

@@ -1,15 +1,24 @@
 import { isJob, isUp, type ServiceJson } from "../../api/wire/service.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
+import { fetchLines } from "../../client/text/fetch-texts.ts";
 import { progressReporter } from "../progress.ts";
 import { type OperationSession, warning } from "../session.ts";
 import { awaitOutcome, routesOfServices } from "./await-outcome.ts";
 import { type ChangeState, followUpGraceMs } from "./outcome.ts";
+import { readTaskFetches } from "./task-fetches.ts";
 
 /** A task without a health check runs for a moment even if it crashes on its data. */
 const stableMs = 2_000;
 /** After this time, the command names the services that are still starting, and ends. */
 const waitMaxMs = 120_000;
+
+interface RestartWait {
+  readonly quiet?: boolean;
+  readonly untilMs?: number;
+  /** Set if the command prints its result afterwards. Otherwise a log gets nothing, since scripts may read the last line. */
+  readonly logsFetches?: boolean;
+}
 
 /**
  * Waits for the services whose tasks a command has stopped as a side effect, such as by moving their volume. The
@@ -18,7 +27,7 @@ const waitMaxMs = 120_000;
 export async function waitForRestarts(
   session: OperationSession,
   isAffected: (service: ServiceJson) => boolean,
-  { quiet = false, untilMs }: { readonly quiet?: boolean; readonly untilMs?: number } = {},
+  { quiet = false, untilMs, logsFetches }: RestartWait = {},
 ): Promise<void> {
   const showProgress = progressReporter(session);
   let upSinceMs: number | undefined;
@@ -30,8 +39,10 @@ export async function waitForRestarts(
     const isStable = upSinceMs !== undefined && session.now() - upSinceMs >= stableMs;
     const lineOf = (service: ServiceJson) =>
       `service ${service.Spec.Name} ${down.includes(service) ? "does not run yet" : "runs"}`;
-    // Nothing for a log, because scripts may read the last line of the command's own result.
-    if (!quiet) showProgress(awaited.map(lineOf), []);
+    if (!quiet) {
+      const fetches = fetchLines(await readTaskFetches(session, new Set(down.map(({ ID }) => ID))));
+      showProgress([...awaited.map(lineOf), ...fetches.lines], logsFetches ? fetches.logLines : []);
+    }
     const change: ChangeState =
       awaited.length === 0 || isStable
         ? { kind: "done" }

@@ -5,6 +5,7 @@ import {
   type ReleaseProgressJson,
   type ReleaseServiceJson,
 } from "../../../api/wire/release.ts";
+import { fetchLines } from "../../../client/text/fetch-texts.ts";
 import { api } from "../api/daemon.ts";
 import { LoadError } from "../components/load-error.tsx";
 import { LogLines } from "../components/log-lines.tsx";
@@ -154,12 +155,17 @@ function Release({ release, releases }: Props) {
 
 function StepProgress({ step }: { readonly step: ReleaseProgressJson | undefined }) {
   if (step === undefined) return none;
-  const { State, ReadyTasks, WantedTasks, Note } = step;
+  const { State, ReadyTasks, WantedTasks, Note, Fetches = [] } = step;
   const text = State === "working" ? `${ReadyTasks} of ${WantedTasks} ready` : State;
   return (
     <>
       <Status tone={tones[State]} text={text} />
       {Note && <p class="note">{Note}</p>}
+      {fetchLines(Fetches).lines.map((line) => (
+        <p key={line} class="note">
+          {line}
+        </p>
+      ))}
     </>
   );
 }

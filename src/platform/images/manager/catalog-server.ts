@@ -10,6 +10,7 @@ import type { DelegatedLogins } from "./delegated-logins.ts";
 import { authorizeImageRead, ImageCatalog } from "./image-catalog.ts";
 import { ClusterImageInventory } from "./image-inventory.ts";
 import { neededImages, unusedTags } from "./needed-images.ts";
+import type { Prefetch } from "./prefetch/plan-prefetches.ts";
 import { pullLogin } from "./pull-login.ts";
 import { resolveTag } from "./resolve-tag.ts";
 import { locateSaved, type OfferSaved } from "./saved/locate-saved.ts";
@@ -20,6 +21,7 @@ export interface CatalogHost {
   readonly platform:
     | {
         readonly delegatedLogins: DelegatedLogins;
+        prefetchesOf(nodeId: string): readonly Prefetch[];
         /** Whether an administrator runs `service debug` with this image on the node. */
         debugsWith(nodeId: string, image: string): boolean;
       }
@@ -44,8 +46,9 @@ export function catalogHandlers(
   offerSaved: OfferSaved,
 ): ServiceHandlers<ImageCatalogHandlers> {
   const authorizeRead: typeof authorizeImageRead = (state, nodeId, reference) => {
-    if (!manager()?.platform?.debugsWith(nodeId, reference))
-      authorizeImageRead(state, nodeId, reference);
+    const platform = manager()?.platform;
+    if (!platform?.debugsWith(nodeId, reference))
+      authorizeImageRead(state, nodeId, reference, platform?.prefetchesOf(nodeId));
   };
   const catalog = new ImageCatalog(clock, authorizeRead);
   const leaderView = (): StoreView => {
@@ -68,10 +71,16 @@ export function catalogHandlers(
       // Add a registry login only if the node may have to pull. An inquiry only asks who has the image.
       const needsNoRegistry = response.isClusterOnly && !response.isUntrusted;
       if (request.isInquiry || needsNoRegistry) return response;
-      const { delegatedLogins } = must(manager()?.platform, "the manager");
+      const platform = must(manager()?.platform, "the manager");
       return {
         ...response,
-        registryAuth: pullLogin(leaderView(), delegatedLogins, nodeId, request.reference),
+        registryAuth: pullLogin(
+          leaderView(),
+          platform.delegatedLogins,
+          nodeId,
+          request.reference,
+          platform.prefetchesOf(nodeId),
+        ),
       };
     },
     async abandonFetch({ digest }, context) {

@@ -3,7 +3,6 @@ import { ClusterError } from "../../../base/errors.ts";
 import type { HeldImage } from "../../../gen/skep/HeldImage.ts";
 import type { LocateImageRequest } from "../../../gen/skep/LocateImageRequest.ts";
 import type { LocateImageResponse } from "../../../gen/skep/LocateImageResponse.ts";
-import { upcomingImages } from "../../../manager/common/upcoming-images.ts";
 import { isBuildNode } from "../../../model/build-nodes.ts";
 import { imageKey } from "../../../model/images/image-key.ts";
 import { archiveImageOf, archiveImagesOfTask } from "../../../model/project-files.ts";
@@ -19,7 +18,7 @@ import {
   imageNamesOf,
   inventoryNameOf,
 } from "./image-inventory.ts";
-import { containersToPullFor } from "./needed-images.ts";
+import type { Prefetch } from "./prefetch/plan-prefetches.ts";
 import { pulledDigestFor } from "./pulled-images.ts";
 import { copiedImages, desiredImageCopies } from "./second-copies.ts";
 import { tagClaims } from "./tag-claims.ts";
@@ -142,13 +141,17 @@ export class ImageCatalog {
 
 /**
  * Throws PERMISSION_DENIED unless the node may read the image. That is the case if it:
- * - runs a task with the image, or will later in an update;
- * - is receiving the volume of such a task;
+ * - runs a task with the image, or has it among its `prefetches`;
  * - was told to keep a copy;
  * - is a build node, which may need it as a base image;
  * - is a manager, which could create such a task anyway.
  */
-export function authorizeImageRead(view: StoreView, nodeId: string, reference: string): void {
+export function authorizeImageRead(
+  view: StoreView,
+  nodeId: string,
+  reference: string,
+  prefetches: readonly Prefetch[] = [],
+): void {
   const node = view.get("node", nodeId);
   if (node?.role === "MANAGER" || node?.imageOrders.some((order) => order.reference === reference))
     return;
@@ -160,17 +163,7 @@ export function authorizeImageRead(view: StoreView, nodeId: string, reference: s
         [spec?.container?.image, ...archiveImagesOfTask(view, spec)].includes(reference) &&
         taskStateOrder(desiredState) <= taskStateOrder("COMPLETE"),
     );
-  const needsImage =
-    hasTask ||
-    upcomingImages(view, nodeId).some((image) => image.reference === reference) ||
-    receivesVolumeOf(view, nodeId, reference);
+  const needsImage = hasTask || prefetches.some((prefetch) => prefetch.reference === reference);
   if (needsImage && node !== undefined) return;
   throw new ClusterError("PERMISSION_DENIED", `node ${nodeId} has no task with image ${reference}`);
-}
-
-function receivesVolumeOf(view: StoreView, nodeId: string, reference: string): boolean {
-  return [...view.all("volume")]
-    .filter(({ transfer }) => transfer?.toNodeId === nodeId)
-    .flatMap((volume) => containersToPullFor(view, volume))
-    .some(({ image }) => image === reference);
 }

@@ -1,5 +1,5 @@
-import type { ContainerSpec } from "../../../gen/skep/ContainerSpec.ts";
 import type { HeldImage } from "../../../gen/skep/HeldImage.ts";
+import type { Service } from "../../../gen/skep/Service.ts";
 import type { Volume } from "../../../gen/skep/Volume.ts";
 import { imageKey } from "../../../model/images/image-key.ts";
 import { imagesOfSpec } from "../../../model/images/spec-images.ts";
@@ -29,13 +29,13 @@ export function neededReferences(view: StoreView): Set<string> {
 }
 
 /**
- * The containers whose images the target of a volume's transfer pulls first. That shortens the downtime of a move, and
+ * The services whose images the target of a volume's transfer pulls first. That shortens the downtime of a move, and
  * keeps an automatic restore from dropping writes for a service that cannot start.
  */
-export function containersToPullFor(view: StoreView, volume: Volume): ContainerSpec[] {
+export function servicesToPullFor(view: StoreView, volume: Volume): Service[] {
   const pulls = volume.transfer?.kind === "TRANSFER_MOVE" || volume.transfer?.automatic;
   return (pulls ? currentUsersOf(volume) : []).flatMap(
-    (name) => view.byName("service", name)?.spec?.task?.container ?? [],
+    (name) => view.byName("service", name) ?? [],
   );
 }
 

@@ -16,41 +16,53 @@ export interface ImagePrefetcherDeps {
   readonly log: Logger;
 }
 
-/**
- * Prefetches the images that rolling updates will need on this node. It waits until some node has the image, so that
- * prefetching adds no registry requests.
- */
+interface Running {
+  image: UpcomingImage;
+  /** Whether the download began while no node had the image. */
+  isPulling: boolean;
+  readonly controller: AbortController;
+}
+
+/** Fetches the images that the leader expects this node to need. A task joins the download, and reports its errors. */
 export class ImagePrefetcher {
   readonly #deps: ImagePrefetcherDeps;
-  readonly #running = new Map<string, AbortController>();
+  readonly #running = new Map<string, Running>();
 
   constructor(deps: ImagePrefetcherDeps) {
     this.#deps = deps;
   }
 
-  /** Starts one fetch per listed image, and cancels fetches of images that are no longer listed. */
+  /** Starts one fetch per listed image. Cancels fetches that are no longer listed, and pulls that are no longer allowed. */
   follow(images: readonly UpcomingImage[]): void {
-    for (const [reference, controller] of this.#running) {
-      if (images.some((image) => image.reference === reference)) continue;
-      controller.abort();
+    for (const [reference, running] of this.#running) {
+      const listed = images.find((image) => image.reference === reference);
+      if (listed && (listed.mayPull || !running.isPulling)) {
+        running.image = listed;
+        continue;
+      }
+      running.controller.abort();
       this.#running.delete(reference);
     }
     for (const image of images) {
       if (this.#running.has(image.reference)) continue;
-      const controller = new AbortController();
-      this.#running.set(image.reference, controller);
-      this.#fetch(image, controller.signal).catch((error: unknown) => {
+      const running = { image, isPulling: false, controller: new AbortController() };
+      this.#running.set(image.reference, running);
+      this.#fetch(running).catch((error: unknown) => {
         const fields = { image: image.reference, err: errorMessage(error) };
         this.#deps.log.debug(fields, "did not fetch an image ahead of its task");
       });
     }
   }
 
-  async #fetch({ reference, registryAuth }: UpcomingImage, signal: AbortSignal): Promise<void> {
+  async #fetch(running: Running): Promise<void> {
     const { tasks, hasFreeSpace, clock } = this.#deps;
+    const { signal } = running.controller;
     const fetch = async (): Promise<void> => {
-      if (!hasFreeSpace() || !(await tasks.isInCluster(reference)))
+      const isInCluster = await tasks.isInCluster(running.image.reference);
+      const { reference, registryAuth, mayPull } = running.image;
+      if (!hasFreeSpace() || !(isInCluster || mayPull))
         throw new ClusterError("ABORTED", "the image cannot be fetched yet");
+      running.isPulling = !isInCluster;
       await tasks.obtain(reference, registryAuth, signal);
     };
     // A leader change also fails with ABORTED, and is retried too.

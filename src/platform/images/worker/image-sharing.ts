@@ -1,6 +1,7 @@
 import { EventEmitter, once } from "node:events";
 import { isDeepStrictEqual } from "node:util";
 import { isDiskFault } from "../../../api/syntax/disk-faults.ts";
+import type { FetchReport } from "../../../gen/skep/FetchReport.ts";
 import type { HeldImage } from "../../../gen/skep/HeldImage.ts";
 import type { ImageCatalogClient } from "../../../gen/skep/ImageCatalog.ts";
 import type { ImageInventory } from "../../../gen/skep/ImageInventory.ts";
@@ -11,6 +12,7 @@ import { ChannelPool } from "../../../rpc/channel-pool.ts";
 import type { IdentitySource } from "../../../rpc/credentials.ts";
 import { createLeaderApi } from "../../../rpc/leader-forward.ts";
 import type { WorkerCore, WorkerPart } from "../../../worker/worker-platform.ts";
+import { FetchReporter } from "./fetch-reporter.ts";
 import { ImagePrefetcher } from "./image-prefetcher.ts";
 import { ImageReplicator } from "./image-replicator.ts";
 import type { ImageSourceDeps } from "./image-source.ts";
@@ -37,6 +39,7 @@ export class ImageSharing implements WorkerPart {
   readonly #replicator: ImageReplicator;
   readonly #prefetcher: ImagePrefetcher;
   readonly #progressNotes: PullNotes;
+  readonly #reporter: FetchReporter;
   readonly #messages = new EventEmitter().setMaxListeners(0);
   #isStopped = false;
   #leader: string | undefined;
@@ -68,10 +71,14 @@ export class ImageSharing implements WorkerPart {
         serverRole: "worker",
       });
     this.catalog = catalog;
-    const onTransfers = () => this.#progressNotes.follow();
+    const onTransfers = () => {
+      this.#progressNotes.follow();
+      if (!this.#isStopped) this.#reporter.follow();
+    };
     this.tasks = new TaskImages({ images, catalog, openPeers, onTransfers, clock, log });
     const transfers = () => this.tasks.transfers;
     this.#progressNotes = new PullNotes({ tasks: deps.tasks, show: deps.onWait, transfers, clock });
+    this.#reporter = new FetchReporter({ transfers, send: (it) => this.#report(it), clock });
     const hasFreeSpace = () =>
       !deps.pressure.shortages.some(
         ({ resource }) => resource === "disk" || resource === "inodes" || isDiskFault(resource),
@@ -113,6 +120,7 @@ export class ImageSharing implements WorkerPart {
     this.#replicator.follow([]);
     this.#prefetcher.follow([]);
     this.#progressNotes.stop();
+    this.#reporter.stop();
     await this.#listener.stop();
   }
 
@@ -149,6 +157,13 @@ export class ImageSharing implements WorkerPart {
     if (this.#isStopped) return;
     this.#prefetcher.follow(upcomingImages);
     this.#replicator.follow(node?.imageOrders.map(({ reference }) => reference) ?? []);
+  }
+
+  #report(fetches: FetchReport): void {
+    if (this.#leader === undefined) return;
+    this.#deps.channels
+      .unary(this.#leader, "Dispatcher", "Report", { fetches }, { timeoutMs: leaderTimeoutMs })
+      .catch((err: unknown) => this.#deps.log.debug({ err }, "could not report image downloads"));
   }
 
   // A build returns only once the managers know its tag, so that the next command can create a service from it.

@@ -8,6 +8,7 @@ import type {
   LeaderControlDeps,
 } from "../../../manager/control/methods.ts";
 import type { StoreView, Transaction } from "../../../store/store-view.ts";
+import type { FetchProgress } from "../../images/manager/prefetch/fetch-progress.ts";
 import { checkTransferNotFailed } from "./volumes/failed-transfers.ts";
 import type { HostPathQueries } from "./volumes/host-path-queries.ts";
 import { listVolumes } from "./volumes/list-volumes.ts";
@@ -25,7 +26,7 @@ type VolumeMethods = Pick<
  * volume's home.
  */
 export function volumeMethods(
-  deps: LeaderControlDeps<{ paths: HostPathQueries }>,
+  deps: LeaderControlDeps<{ paths: HostPathQueries; fetchProgress: FetchProgress }>,
   noteOf: (view: StoreView, volume: Volume) => string | undefined,
 ): VolumeMethods {
   const { store, readBarrier } = deps;
@@ -38,7 +39,12 @@ export function volumeMethods(
         const volume = view.get("volume", info.id);
         // Other nodes may have local volumes of the same name.
         const note = volume?.home?.nodeId === info.nodeId && noteOf(view, volume);
-        return note ? { ...info, note } : info;
+        const isAtStart = info.transfer?.stage === "STAGE_COPYING" && !info.transfer.copiedBytes;
+        const fetches =
+          volume && isAtStart && deps.leader?.()?.fetchProgress?.ofTransfer(view, volume);
+        const transfer =
+          info.transfer && fetches ? { ...info.transfer, fetches: { fetches } } : info.transfer;
+        return { ...info, transfer, ...(note && { note }) };
       });
       if (transferId && !volumes.some(({ failure }) => failure?.transferId === transferId))
         checkTransferNotFailed(store.view(), ref, transferId);

@@ -20,6 +20,7 @@ import {
 } from "../../exec/manager/exec-client.ts";
 import { taskExecHandlers, taskExecRoles } from "../../exec/manager/exec-server.ts";
 import { DelegatedLogins } from "../../images/manager/delegated-logins.ts";
+import type { Prefetch } from "../../images/manager/prefetch/plan-prefetches.ts";
 import {
   HistoryStore,
   historyRoles,
@@ -170,6 +171,11 @@ export class ManagerPlatform implements ManagerAdditions {
   /** The live metrics reported by nodes. Only available on the leader. */
   metrics(): ClusterMetrics | undefined {
     return this.#leader()?.metrics;
+  }
+
+  /** The images that the node will need soon. */
+  prefetchesOf(nodeId: string): Prefetch[] {
+    return this.#leader()?.prefetches.of(nodeId) ?? [];
   }
 
   /** Whether a debug container on the node is using this image. */

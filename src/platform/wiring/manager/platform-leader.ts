@@ -25,6 +25,8 @@ import { copyReconciler } from "../../images/manager/copy-reconciler.ts";
 import type { DelegatedLogins } from "../../images/manager/delegated-logins.ts";
 import { ClusterImageInventory } from "../../images/manager/image-inventory.ts";
 import { tagRecordMigrations } from "../../images/manager/migrations/tag-records.ts";
+import { FetchProgress } from "../../images/manager/prefetch/fetch-progress.ts";
+import { Prefetches } from "../../images/manager/prefetch/prefetches.ts";
 import { imageRecorder } from "../../images/manager/saved/record-images.ts";
 import { applyNodeDescription } from "../../images/manager/tag-records.ts";
 import { Autoscaler } from "../../monitoring/manager/autoscaler/autoscaler.ts";
@@ -64,13 +66,16 @@ export function platformLeader(deps: PlatformLeaderDeps) {
   const { dispatcher, logBroker, store, clock, timeSeries } = deps;
   const wakeSessions = () => dispatcher.sessions.wakeAll();
   const hostPaths = new HostPathQueries(deps, wakeSessions);
-  const execRelay = new ExecRelay(deps, (nodeId) => dispatcher.sessions.wake(nodeId));
+  const wakeSession = (nodeId: string) => dispatcher.sessions.wake(nodeId);
+  const execRelay = new ExecRelay(deps, wakeSession);
   const oneOffs = new OneOffs(deps, execRelay);
   const runHook = hookRunner(deps, oneOffs);
   const contactOf = (nodeId: string) => dispatcher.contactOf(nodeId);
   const floatingAddresses = new AddressLoop({ ...deps, runHook, wakeSessions, contactOf });
   const clocks = new NodeClocks(deps);
   const imageInventory = new ClusterImageInventory();
+  const prefetches = new Prefetches({ store, clock, wakeSession });
+  const fetchProgress = new FetchProgress(clock);
   const metrics = new ClusterMetrics(deps);
   if (timeSeries) metrics.onReadings((readings) => void timeSeries.add(readings));
   const autoscaler = new Autoscaler({ ...deps, samples: metrics });
@@ -88,6 +93,10 @@ export function platformLeader(deps: PlatformLeaderDeps) {
       onEvents(events) {
         for (const event of events) outages.apply(event);
       },
+    },
+    {
+      messageFor: (nodeId) => prefetches.messageFor(nodeId),
+      onReport: (nodeId, { fetches }) => fetches && fetchProgress.report(nodeId, fetches),
     },
     { amendStatus: maskedStatus },
     {
@@ -155,7 +164,7 @@ export function platformLeader(deps: PlatformLeaderDeps) {
     assignmentParts: [new RouteAssignments(), volumeAssignments],
     updateGates: updateGates(metrics.traffic),
     findRestores: pendingRestores,
-    sessionLoops: [metrics, execRelay, oneOffs, floatingAddresses],
+    sessionLoops: [metrics, execRelay, oneOffs, floatingAddresses, prefetches],
     migrations: () => tagRecordMigrations(store.view(), clock.now()),
     loops,
   };
@@ -168,6 +177,8 @@ export function platformLeader(deps: PlatformLeaderDeps) {
     floating: floatingAddresses,
     metrics,
     autoscaler,
+    prefetches,
+    fetchProgress,
     deployQueue: new DeployQueue(deps),
     admitRenewal(nodeId: string, sessionId: string): void {
       outages.recordContact(nodeId);

@@ -13,7 +13,7 @@ import { servicesNeeding } from "../../../model/volumes/tracking.ts";
 import type { StoreEvent } from "../../../store/objects.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { backupCommandFor } from "../../backups/manager/backup-command.ts";
-import { containersToPullFor } from "../../images/manager/needed-images.ts";
+import { servicesToPullFor } from "../../images/manager/needed-images.ts";
 import { evictableTasksOn } from "../../storage/manager/volumes/foreign-users.ts";
 import { isComparisonPending } from "../../storage/manager/volumes/newer-writes.ts";
 import { acceptsMetadataLoss } from "../../storage/manager/volumes/restore-attempts.ts";
@@ -119,10 +119,9 @@ function receiveCommand(view: StoreView, volume: Volume): ReceiveOrder | null {
     snapshotId: transfer.snapshotId,
     ...(transfer.kind === "TRANSFER_RESTORE" &&
       !acceptsMetadataLoss(view.all("node"), volume) && { requiresMetadata: true }),
-    images: containersToPullFor(view, volume).map(({ image, registryAuth }) => ({
-      reference: image,
-      registryAuth,
-    })),
+    images: servicesToPullFor(view, volume)
+      .flatMap(({ spec }) => spec?.task?.container ?? [])
+      .map(({ image, registryAuth }) => ({ reference: image, registryAuth })),
   };
 }
 

@@ -22,6 +22,7 @@ import { timestampJson } from "../fields/time.ts";
 import { blockerField } from "../services/blocker.ts";
 import { serviceSpecJson } from "../services/service-spec.ts";
 import { checkoutJson, readCheckout } from "./checkout.ts";
+import { fetchesField } from "./image-fetch.ts";
 
 const states = {
   RELEASE_DEPLOYING: "deploying",
@@ -124,6 +125,7 @@ export function progressJson(step: StepProgress): ReleaseProgressJson {
     WantedTasks: step.wantedTasks,
     Note: step.note,
     ...blockerField(step.blocker),
+    ...fetchesField(step.fetches),
     ...(step.awaits && {
       Awaits: {
         Service: step.awaits.service,

@@ -14,6 +14,7 @@ import type { TransferInfo } from "../../../gen/skep/TransferInfo.ts";
 import type { TransferResponse } from "../../../gen/skep/TransferResponse.ts";
 import type { VolumeInfo } from "../../../gen/skep/VolumeInfo.ts";
 import { timestampJson } from "../fields/time.ts";
+import { fetchesField } from "./image-fetch.ts";
 
 const kinds = {
   TRANSFER_MOVE: "move",
@@ -79,6 +80,7 @@ function transferJson(transfer: TransferInfo): TransferJson {
     CopiedBytes: transfer.copiedBytes,
     TotalBytes: transfer.totalBytes,
     ...(transfer.wait && { Wait: transfer.wait }),
+    ...fetchesField(transfer.fetches),
   };
 }
 

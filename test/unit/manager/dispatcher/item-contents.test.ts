@@ -211,10 +211,6 @@ table(
 );
 
 const caCert = Buffer.from(createRootCa(1_700_000_000_000).certificatePem);
-const updating = aService({
-  spec: { task: { container: { image: "web:2" } } },
-  updateStatus: { state: "UPDATING" },
-});
 
 table(
   "a session tells a node",
@@ -227,15 +223,7 @@ table(
   {
     "the root certificate": [
       { cluster: [aCluster({ rootCa: { caCert } })] },
-      having({ rootCa: caCert, upcomingImages: undefined }),
-    ],
-    "the image of an update": [
-      { service: [updating] },
-      having({ upcomingImages: [{ reference: "web:2" }] }),
-    ],
-    "no image if it reports none": [
-      { service: [updating], node: [aHost(1)] },
-      having({ upcomingImages: undefined }),
+      having({ rootCa: caCert }),
     ],
   },
 );

@@ -4,6 +4,7 @@ import type { LeaderControlDeps } from "../../../../manager/control/methods.ts";
 import type { NodeRpc } from "../../../../manager/dispatcher/node-rpc.ts";
 import type { DeployQueue } from "../../../deploys/manager/queue/deploy-queue.ts";
 import type { DelegatedLogins } from "../../../images/manager/delegated-logins.ts";
+import type { FetchProgress } from "../../../images/manager/prefetch/fetch-progress.ts";
 import type { Autoscaler } from "../../../monitoring/manager/autoscaler/autoscaler.ts";
 import type { FrameTables } from "../../../monitoring/manager/history/time-series/pieces.ts";
 import type { ClusterMetrics } from "../../../monitoring/manager/metrics/cluster-metrics.ts";
@@ -27,4 +28,5 @@ export interface LeaderState {
   readonly autoscaler: Autoscaler;
   readonly metrics: ClusterMetrics;
   readonly deployQueue: DeployQueue;
+  readonly fetchProgress: FetchProgress;
 }

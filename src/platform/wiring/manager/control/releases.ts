@@ -137,7 +137,7 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
       const progress = isLatest ? progressOf(release, view, clock.now()) : [];
       return {
         releases: [redact(release)],
-        progress,
+        progress: deps.leader?.()?.fetchProgress?.addToSteps(view, release, progress) ?? progress,
         hasLentLogins: deps.delegatedLogins?.has(stack) ?? false,
       };
     },

@@ -5,6 +5,7 @@ import {
   catalogHandlers,
 } from "../../../../../src/platform/images/manager/catalog-server.ts";
 import { authorizeImageRead } from "../../../../../src/platform/images/manager/image-catalog.ts";
+import { Prefetches } from "../../../../../src/platform/images/manager/prefetch/prefetches.ts";
 import { pullLogin } from "../../../../../src/platform/images/manager/pull-login.ts";
 import type { CallContext } from "../../../../../src/rpc/call.ts";
 import { aService, aServiceSpec, aTask } from "../../../../support/fakes/builders.ts";
@@ -36,6 +37,12 @@ const running = (serviceId: string, image: string) => ({
 });
 const viewOf = (given: State) =>
   stateWithData({ service: [db, aNamedService("shop_web")], ...given });
+const prefetchesOf = (given: State) =>
+  new Prefetches({
+    store: { view: () => viewOf(given), subscribe: () => () => {} },
+    clock: new FakeClock(),
+    wakeSession() {},
+  }).of("node2");
 const denied = refused(/node node2 has no task with image/);
 const updating = {
   ...reader({}),
@@ -46,7 +53,8 @@ type Given = [State, reference?: string];
 
 table(
   "a node's right to read an image",
-  ([given, reference = "db:1"]: Given) => authorizeImageRead(viewOf(given), "node2", reference),
+  ([given, reference = "db:1"]: Given) =>
+    authorizeImageRead(viewOf(given), "node2", reference, prefetchesOf(given)),
   {
     "needs a reason": [[{}], denied],
     "comes with a task": [[running("shop_db", "db:1")], accepted],
@@ -67,10 +75,17 @@ table(
 
 table(
   "the login that a stack has lent",
-  (given: State) => pullLogin(viewOf(given), { find: (stack) => `of ${stack}` }, "node2", "db:1"),
+  (given: State) =>
+    pullLogin(
+      viewOf(given),
+      { find: (stack) => `of ${stack}` },
+      "node2",
+      "db:1",
+      prefetchesOf(given),
+    ),
   {
     "goes to a node with a task of that image": [running("shop_db", "db:1"), "of shop"],
-    "goes to a node whose task will be updated": [running("shop_db", "db:0"), "of shop"],
+    "goes to a node whose task will be updated": [updating, "of shop"],
     "is kept from a node with another service": [running("shop_web", "web:1"), ""],
     "goes to a node that shall keep a copy": [ordered("db:1"), "of shop"],
     "is kept from one that copies another image": [ordered("db:2"), ""],
@@ -84,7 +99,7 @@ describe("the catalog's check of a worker without a task", () => {
   const ask = async (isLeader: boolean, isDebugging: boolean) => {
     const host = partOf<CatalogHost>({
       store: { view: () => viewOf({}) },
-      platform: { debugsWith: () => isDebugging },
+      platform: { debugsWith: () => isDebugging, prefetchesOf: () => [] },
       isLeader: () => isLeader,
       leaderAddress: () => undefined,
     });

@@ -6,6 +6,7 @@ import { must } from "../../../../../src/base/assert.ts";
 import { ClusterError } from "../../../../../src/base/errors.ts";
 import { silentLogger } from "../../../../../src/base/log.ts";
 import { withReason } from "../../../../../src/model/reasons.ts";
+import { FetchReporter } from "../../../../../src/platform/images/worker/fetch-reporter.ts";
 import { ImagePrefetcher } from "../../../../../src/platform/images/worker/image-prefetcher.ts";
 import { ImageReplicator } from "../../../../../src/platform/images/worker/image-replicator.ts";
 import { PullNotes } from "../../../../../src/platform/images/worker/pull-notes.ts";
@@ -151,6 +152,58 @@ describe("ImagePrefetcher", () => {
       [true],
     );
   });
+
+  for (const [source, isInCluster, want] of [
+    ["its registry ends", false, [true]],
+    ["another node goes on", true, [false]],
+  ] as const) {
+    it(`when it may pull no more, a download from ${source}`, async () => {
+      const signals: AbortSignal[] = [];
+      const early = new ImagePrefetcher({
+        tasks: {
+          isInCluster: async () => isInCluster,
+          obtain: (_reference, _auth, signal) => new Promise(() => signals.push(signal)),
+        },
+        hasFreeSpace: () => true,
+        clock: new FakeClock(),
+        log: silentLogger,
+      });
+      for (const mayPull of [true, true, false]) {
+        early.follow([{ reference: "app:2", registryAuth: "", mayPull }]);
+        await setImmediate();
+      }
+      assert.deepEqual(
+        signals.map(({ aborted }) => aborted),
+        want,
+      );
+      early.follow([]);
+    });
+  }
+});
+
+describe("FetchReporter", () => {
+  for (const [lastsMs, want] of [
+    [500, []],
+    [2_500, [1, 1, 0]],
+  ] as const) {
+    it(`sends ${want.length} reports for a download of ${lastsMs} ms`, async () => {
+      const clock = new FakeClock();
+      const transfer = { doneBytes: 1, totalBytes: 2, firstBytes: 0, firstAtMs: 0, latestAtMs: 0 };
+      const transfers = new Map([["app:2", transfer]]);
+      const sent: number[] = [];
+      const reporter = new FetchReporter({
+        transfers: () => transfers,
+        send: ({ images }) => sent.push(images.length),
+        clock,
+      });
+      reporter.follow();
+      await clock.advance(lastsMs);
+      transfers.clear();
+      reporter.follow();
+      await clock.advance(10_000);
+      assert.deepEqual(sent, want);
+    });
+  }
 });
 
 describe("ImageReplicator", () => {
