@@ -1,6 +1,8 @@
+import { once } from "node:events";
 import { loadavg } from "node:os";
 import { parseArgs } from "node:util";
 import { must } from "../../src/base/assert.ts";
+import { watchingText } from "../../src/operations/releases/watch-lines.ts";
 import { buildxDocker, withoutBuildx } from "../../test/support/builds/buildx-docker.ts";
 import { docker } from "../../test/support/cluster/test-cluster.ts";
 import { type DaemonKind, TestDaemon } from "../../test/support/cluster/test-daemon.ts";
@@ -40,6 +42,8 @@ const works = ["first start", "a changed variable"];
 interface Timing {
   /** Until the last container became healthy. Skep then still monitors the new tasks. */
   readonly healthy: number;
+  /** Until Skep said that the tasks are up, which is when it prints the URLs. Compose says so by returning. */
+  readonly announced: number;
   /** Until the command returned. */
   readonly total: number;
 }
@@ -67,9 +71,9 @@ async function main(): Promise<void> {
   const rows: string[] = [];
   for (const interval of options.interval) rows.push(...(await compare(kinds, interval, rounds)));
   console.log(
-    "\n| work | health check every | Compose | Skep | ratio | target | Compose, all healthy | Skep, all healthy |",
+    "\n| work | health check every | Compose | Skep | ratio | target | Compose, all healthy | Skep, all healthy | Skep, URLs printed | ratio to Compose | target |",
   );
-  console.log([`${"| --- ".repeat(8)}|`, ...rows].join("\n"));
+  console.log([`${"| --- ".repeat(11)}|`, ...rows].join("\n"));
 }
 
 /** A row of medians for each work. The programs take turns, so that a changing load hits both. */
@@ -89,9 +93,15 @@ async function compare(kinds: DaemonKind[], interval: string, rounds: number): P
         all.length > 0 ? median(all.flatMap((timings) => timings[at]?.[figure] ?? [])) : undefined,
       );
     const [compose, skep] = mediansOf("total");
-    const ratio = compose && skep ? `${(skep / compose).toFixed(2)} ×` : "";
-    const cells = [name, interval, shown(compose), shown(skep), ratio, "≤ 1.0 ×"];
-    return `| ${[...cells, ...mediansOf("healthy").map(shown)].join(" | ")} |`;
+    const [, announced] = mediansOf("announced");
+    const against = (seconds: number | undefined, target: string) => [
+      shown(seconds),
+      compose && seconds ? `${(seconds / compose).toFixed(2)} ×` : "",
+      target,
+    ];
+    const cells = [name, interval, shown(compose), ...against(skep, "≤ 1.0 ×")];
+    const healthy = mediansOf("healthy").map(shown);
+    return `| ${[...cells, ...healthy, ...against(announced, "≤ 0.6 ×")].join(" | ")} |`;
   });
 }
 
@@ -116,10 +126,19 @@ async function run(kind: DaemonKind, interval: string): Promise<Timing[]> {
   for (const name of works) {
     project.write({ "compose.yaml": composeFile(interval, name) });
     const startMs = Date.now();
-    const total = await timed(deploy);
+    let announced: number | undefined;
+    const total = await timed(() =>
+      deploy(() => {
+        announced ??= (Date.now() - startMs) / 1000;
+      }),
+    );
     const events = await eventsSince(daemon, startMs);
     const lastHealthy = events.findLast(({ action }) => action === "health_status: healthy");
-    timings.push({ total, healthy: must(lastHealthy, "a healthy container").seconds });
+    timings.push({
+      total,
+      announced: announced ?? total,
+      healthy: must(lastHealthy, "a healthy container").seconds,
+    });
     if (options.timeline) printTimeline(kind, events);
   }
   await network.destroy();
@@ -127,14 +146,26 @@ async function run(kind: DaemonKind, interval: string): Promise<Timing[]> {
   return timings;
 }
 
-async function commandFor(project: DeployProject): Promise<() => Promise<unknown>> {
+async function commandFor(project: DeployProject): Promise<(onUp: () => void) => Promise<unknown>> {
   const { daemon, folder } = project;
-  if (daemon.kind === "skepd") return () => project.skep("deploy --resolve-image never");
+  if (daemon.kind === "skepd") return (onUp) => deployWithSkep(project, onUp);
   const shell = must(await buildxDocker(2), "Compose");
   return async () => {
     const result = await shell(daemon, folder, "docker compose up --wait --pull never");
     if (result.exitCode !== 0) throw new Error(`Compose has failed: ${result.stderr}`);
   };
+}
+
+async function deployWithSkep(project: DeployProject, onUp: () => void): Promise<void> {
+  const child = project.start("deploy --resolve-image never");
+  let output = "";
+  for (const stream of [child.stdout, child.stderr])
+    stream?.on("data", (chunk) => {
+      output += chunk;
+      if (output.includes(watchingText)) onUp();
+    });
+  const [exitCode] = await once(child, "close");
+  if (exitCode !== 0) throw new Error(`the deploy has failed: ${output}`);
 }
 
 function composeFile(interval: string, value: string): string {

@@ -207,6 +207,8 @@ export interface ReleaseProgressJson {
   readonly Blocker?: BlockerJson | null;
   /** In a transient release: the dependency that it waits for, and whether that waits for the transfer of a volume. */
   readonly Awaits?: DependencyJson & { readonly IsTransferring: boolean };
+  /** Set while it is "working" although its tasks are healthy, because they are still monitored. */
+  readonly IsUp?: true;
   /** The downloads of its image, unless an earlier step shows them. */
   readonly Fetches?: readonly ImageFetchJson[];
 }

@@ -1,9 +1,9 @@
-import type { RouteJson } from "../../api/wire/route.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import type { DeployEvent, DeployOptions } from "../../operations/deploy/context.ts";
 import { deploy, deployInTurn } from "../../operations/deploy/pipeline.ts";
 import type { Project } from "../../operations/project/project.ts";
 import { parseWaitTimeout } from "../../operations/releases/submit.ts";
+import { routeLine } from "../../operations/releases/watch-lines.ts";
 import { checkLifetime } from "../../operations/stacks/expiries.ts";
 import type { BuildOverrides } from "../../project/plan/build-flags.ts";
 import { resolveChoices } from "../../project/plan/resolve-images.ts";
@@ -64,10 +64,4 @@ function buildOverridesOf({ build, cache, pull, buildArg }: DeployFlags): BuildO
   };
   if (build !== false || Object.keys(overrides).length === 0) return overrides;
   throw invalidArgument("--no-build does not go with --build-arg, --no-cache or --pull");
-}
-
-function routeLine({ Host, Path, ServiceName, Options, Maintenance }: RouteJson): string {
-  const redirect = Options.find((option) => option.startsWith("redirect="));
-  const target = redirect?.replace("=", " to ") ?? ServiceName;
-  return `https://${Host}${Path} -> ${target}${Maintenance ? " (in maintenance)" : ""}`;
 }

@@ -9,6 +9,7 @@ import { warnOfObsoleteTasks } from "../wait/unconfirmed-stops.ts";
 import type { ReleaseSession } from "./events.ts";
 import { releaseProgress } from "./release-progress.ts";
 import { readOutageMessages } from "./serving.ts";
+import { watchLines } from "./watch-lines.ts";
 
 /**
  * Reports a release's progress until it ends and, if it failed, until its services are rolled back. Rejects if it is
@@ -22,13 +23,14 @@ export async function awaitRelease(
   untouched: readonly string[] = [],
 ): Promise<ReleaseJson> {
   const show = releaseProgress(session);
+  const readWatchLines = watchLines(session);
   const waitHint = `\`skep stack history ${Stack} ${number} --wait\` waits for its outcome`;
   const continuesNote = `the cluster goes on with release ${number}\n${waitHint}, and \`skep stack rollback ${Stack} --cancel ${number}\` undoes it`;
   const interrupted = new Interrupted(`interrupted: ${continuesNote}`);
   session.emit({ kind: "following", note: continuesNote });
   const observe = async () => {
     const release = await getRelease(session, Stack, number, { isBrief: true });
-    if (!isQuiet) show(release);
+    if (!isQuiet) show(release, await readWatchLines(release));
     return { change: releaseChange(release), value: release };
   };
   const { outcome, value: release } = await awaitOutcome(session, observe, { graceMs }).catch(

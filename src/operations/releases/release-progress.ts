@@ -10,10 +10,12 @@ const linesMax = 20;
 const stuckMs = 15_000;
 
 /** Returns a function that reports a release's progress. A log gets only each service's outcome, and why one is stuck. */
-export function releaseProgress(session: OperationSession): (release: ReleaseStatus) => void {
+export function releaseProgress(
+  session: OperationSession,
+): (release: ReleaseStatus, footer?: readonly string[]) => void {
   const showProgress = progressReporter(session);
   let firstSeen = new Map<string, { readonly line: string; readonly sinceMs: number }>();
-  return ({ Progress: steps = [], Failure }) => {
+  return ({ Progress: steps = [], Failure }, footer = []) => {
     const head = Failure ? [`Going back: ${Failure.Message}`] : [];
     const lineOf = (step: ReleaseProgressJson) => stepLine(step, Failure !== undefined);
     const working = steps.filter(({ State }) => State === "working");
@@ -32,8 +34,14 @@ export function releaseProgress(session: OperationSession): (release: ReleaseSta
     );
     const fetches = fetchLines(steps.flatMap(({ Fetches = [] }) => Fetches));
     showProgress(
-      [...head, ...shown.map(lineOf), ...fetches.lines],
-      [...head, ...steps.filter(hasEnded).map(lineOf), ...stuckLines, ...fetches.logLines],
+      [...head, ...shown.map(lineOf), ...fetches.lines, ...footer],
+      [
+        ...head,
+        ...steps.filter(hasEnded).map(lineOf),
+        ...stuckLines,
+        ...fetches.logLines,
+        ...footer,
+      ],
     );
   };
 }

@@ -155,8 +155,9 @@ function Release({ release, releases }: Props) {
 
 function StepProgress({ step }: { readonly step: ReleaseProgressJson | undefined }) {
   if (step === undefined) return none;
-  const { State, ReadyTasks, WantedTasks, Note, Fetches = [] } = step;
-  const text = State === "working" ? `${ReadyTasks} of ${WantedTasks} ready` : State;
+  const { State, ReadyTasks, WantedTasks, Note, IsUp, Fetches = [] } = step;
+  const count = `${ReadyTasks} of ${WantedTasks} ready${IsUp ? ", still watched" : ""}`;
+  const text = State === "working" ? count : State;
   return (
     <>
       <Status tone={tones[State]} text={text} />

@@ -125,6 +125,7 @@ export function progressJson(step: StepProgress): ReleaseProgressJson {
     WantedTasks: step.wantedTasks,
     Note: step.note,
     ...blockerField(step.blocker),
+    ...(step.isUp && { IsUp: true }),
     ...fetchesField(step.fetches),
     ...(step.awaits && {
       Awaits: {

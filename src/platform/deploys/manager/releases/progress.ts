@@ -14,6 +14,7 @@ import { evaluateGoal, runsOnce, serviceOfStep, type Verdict } from "./evaluate-
 import { retainedImageText } from "./kept-images.ts";
 import { lastRunOf } from "./last-run.ts";
 import { evaluateStepIfStarted, gatesOf } from "./next-move.ts";
+import { isOnlyWatched } from "./only-watched.ts";
 import { mayFinishUntilMs, stopsUntilMs, unstoppedTasksOf } from "./step-runs.ts";
 import { closedGateOf, nextStepIndex } from "./transient-gates.ts";
 
@@ -31,7 +32,10 @@ export function progressOf(release: Release, view: StoreView, nowMs: number): St
     if (step.action === "STEP_REMOVE") return [];
     if (release.state === "RELEASE_DEPLOYED") return toProgress(step, view, { kind: "done" });
     const verdict = evaluateStepIfStarted(release, step, view, nowMs);
-    if (verdict !== undefined) return toProgress(step, view, verdict);
+    if (verdict !== undefined) {
+      const progress = toProgress(step, view, verdict);
+      return isOnlyWatched(view, release, step, progress) ? { ...progress, isUp: true } : progress;
+    }
     const wait = step === next ? dependencyWait(release, step, view, nowMs) : { note: "" };
     return { name: step.name, state: "waiting", readyTasks: 0, wantedTasks: 0, ...wait };
   });

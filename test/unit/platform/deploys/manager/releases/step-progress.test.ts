@@ -3,11 +3,12 @@ import type { ReleaseStepInput } from "../../../../../../src/gen/skep/ReleaseSte
 import type { Service, ServiceInput } from "../../../../../../src/gen/skep/Service.ts";
 import type { Content } from "../../../../../../src/platform/deploys/manager/releases/content.ts";
 import { damageWarnings } from "../../../../../../src/platform/deploys/manager/releases/damage.ts";
+import { isOnlyWatched } from "../../../../../../src/platform/deploys/manager/releases/only-watched.ts";
 import { serviceSteps } from "../../../../../../src/platform/deploys/manager/releases/plan-steps.ts";
 import { progressOf } from "../../../../../../src/platform/deploys/manager/releases/progress.ts";
 import { nextRoutePollMs } from "../../../../../../src/platform/deploys/manager/releases/route-checks.ts";
 import { aNode, aTask } from "../../../../../support/fakes/builders.ts";
-import { aNamedService, stateWith } from "../../../../../support/fakes/states.ts";
+import { aNamedService, aRoutedService, stateWith } from "../../../../../support/fakes/states.ts";
 import { having, partOf, table } from "../../../../../support/tables.ts";
 import { ago, nowMs } from "../../../problems/manager/detection/tasks.ts";
 import { aRelease, aRequest, aStep } from "./shop-releases.ts";
@@ -46,6 +47,52 @@ table(
     "does not show a migration, which is not run again": [
       { failure: {}, steps: [undone, after("service_completed_successfully", db.id)] },
       [],
+    ],
+  },
+);
+
+const site = aRoutedService("shop_site", "shop.test:80");
+const checkedSite = aNamedService("shop_site", {
+  annotations: { labels: site.spec?.annotations?.labels ?? {} },
+  task: { container: { healthcheck: { test: ["CMD", "true"] } } },
+});
+const answering = (status: number) => ({
+  routeCheck: { answers: [{ route: "shop.test", status }] },
+});
+
+table(
+  "a step is only watched",
+  ([service, given, readyTasks = 2, ...later]: [
+    Service,
+    ReleaseStepInput?,
+    number?,
+    ...ReleaseStepInput[],
+  ]) => {
+    const release = aRelease(1, { steps: [aStep(service, given), ...later] });
+    const progress = { name: "", state: "working", readyTasks, wantedTasks: 2, note: "" };
+    const view = stateWith({ service: [service] });
+    return release.steps.slice(0, 1).every((step) => isOnlyWatched(view, release, step, progress));
+  },
+  {
+    "when all its tasks are ready": [[web], true],
+    "not before": [[web, {}, 1], false],
+    "when its new routes answer": [[site, answering(200)], true],
+    "not before they have been probed": [[site, { routeCheck: {} }], false],
+    "without a probe if it has a health check": [[checkedSite, { routeCheck: {} }], true],
+    "not while they fail": [[site, answering(502)], false],
+    "not while something holds its update up": [
+      [
+        aNamedService(
+          "shop_web",
+          {},
+          { updateStatus: { state: "UPDATING", reason: { kind: "waiting", detail: "502" } } },
+        ),
+      ],
+      false,
+    ],
+    "not if others wait for its end": [
+      [web, {}, 2, after("service_completed_successfully", web.id)],
+      false,
     ],
   },
 );
