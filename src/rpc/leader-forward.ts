@@ -19,8 +19,8 @@ export interface LeaderForwardOptions<Api> {
   readonly isRead: (method: string) => boolean;
   /** The limit for a call, including the search for the leader. The default is 10,000. */
   readonly timeoutMs?: number;
-  /** How much longer a call may take while the manager that executes it remains the leader. The default is 0. */
-  readonly busyLeaderMs?: number;
+  /** How much longer this method may take while the manager that executes it remains the leader. The default is 0. */
+  readonly busyLeaderMs?: (method: string) => number;
 }
 
 export interface LeaderForwardDeps {
@@ -72,7 +72,11 @@ async function callLeader<Api extends object>(
       const local = options.local() as Readonly<Record<string, Method>> | undefined;
       const localMethod = local?.[key];
       const timeoutMs = Math.max(1, deadline - clock.monotonic());
-      const limits = { name, timeoutMs, extendedMs: timeoutMs + (options.busyLeaderMs ?? 0) };
+      const limits = {
+        name,
+        timeoutMs,
+        extendedMs: timeoutMs + (options.busyLeaderMs?.(name) ?? 0),
+      };
       if (localMethod !== undefined) {
         const isLeading = (): boolean => options.local() === local;
         return await awaitLeader(clock, limits, isLeading, localMethod.call(local, request));

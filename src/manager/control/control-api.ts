@@ -7,6 +7,7 @@ import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { createLeaderApi } from "../../rpc/leader-forward.ts";
 import { watchStore } from "../events/watch.ts";
 import { withMigratedResponses } from "../migrations/leader-responses.ts";
+import { probingMaxMs } from "../network-check/run-probes.ts";
 import { listConfigsInParts } from "./config-lists.ts";
 import type { ControlServerDeps } from "./control-server.ts";
 import { withRequestDefaults } from "./local-control.ts";
@@ -58,7 +59,7 @@ export function createControlApi(deps: ControlApiDeps): ControlApi {
       ...(deps.leaderlessMs === undefined ? {} : { leaderlessMs: deps.leaderlessMs }),
       isRead: (method) => /^(Get|List|Check)/.test(method),
       timeoutMs: callTimeoutMs,
-      busyLeaderMs,
+      busyLeaderMs: (method) => (method === "CheckNetwork" ? probingMaxMs : busyLeaderMs),
     },
     { channels, clock, random },
   );

@@ -29,7 +29,7 @@ import { withFreedName } from "./removed-name.ts";
 
 /** Control methods for networks. */
 export function networkMethods(deps: ControlDeps) {
-  const { store, readBarrier, random } = deps;
+  const { store, readBarrier, random, clock } = deps;
   return {
     async getNetwork({ ref, withUsage }) {
       await readBarrier();
@@ -72,7 +72,7 @@ export function networkMethods(deps: ControlDeps) {
     async checkNetwork(request) {
       await readBarrier();
       const commands = requireLeaderComponent(deps.probeCommands?.());
-      return await checkNetwork(request, { store, commands, random });
+      return await checkNetwork(request, { store, commands, random, clock });
     },
   } satisfies Partial<ControlMethods>;
 }

@@ -8,9 +8,10 @@ import type { ReportProbesRequest } from "../../gen/skep/ReportProbesRequest.ts"
 import type { TunnelTrialResult } from "../../gen/skep/TunnelTrialResult.ts";
 import type { NodeRpc } from "./node-rpc.ts";
 
-/** Timeouts for the two steps of a check. Their sum must be shorter than the control API's call timeout. */
+/** Timeouts for the two steps of a round. Their sum must be shorter than the control API's usual call timeout. */
 const prepareTimeoutMs = 2_500;
 const reportsTimeoutMs = 14_000;
+export const roundMaxMs = prepareTimeoutMs + reportsTimeoutMs;
 /** Short, because service creation blocks on the port scan. Slow nodes are skipped. */
 const portScanTimeoutMs = 1_000;
 const tunnelTimeoutMs = 10_000;
@@ -101,7 +102,7 @@ export class ProbeCommands {
   ): Promise<Map<string, ReportProbesRequest>> {
     if (this.#nodes.openRounds("probes") > 0) {
       throw failedPrecondition(
-        "another check of the networks is running: try again in a few seconds",
+        "another check of the networks is running: try again when it has ended",
       );
     }
     const id = newId(this.#random);

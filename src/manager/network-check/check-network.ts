@@ -1,5 +1,4 @@
 import { byText } from "../../base/lists.ts";
-import type { Random } from "../../base/random.ts";
 import type { CheckNetworkRequest } from "../../gen/skep/CheckNetworkRequest.ts";
 import type { CheckNetworkResponse } from "../../gen/skep/CheckNetworkResponse.ts";
 import type { NetworkProblem } from "../../gen/skep/NetworkProblem.ts";
@@ -12,25 +11,27 @@ import { resolve } from "../common/resolve.ts";
 import type { ProbeCommands } from "../dispatcher/probe-commands.ts";
 import { diagnosePaths } from "./diagnose-paths.ts";
 import { type ProbeOutcome, pathsByNodes, summaryOf } from "./paths.ts";
-import { planProbeCommands, testNetworkGroup, testNetworkId } from "./plan-commands.ts";
-import { type Member, planProbes, probeGroupsOf } from "./plan-probes.ts";
+import { testNetworkGroup, testNetworkId } from "./plan-commands.ts";
+import { type Member, nodePairKey, planProbes, probeGroupsOf } from "./plan-probes.ts";
+import { type ProbingDeps, runAtOnce, runInRounds } from "./run-probes.ts";
 import { scanHostPorts } from "./scan-ports.ts";
+import { type Attempt, outcomesOf, symptomsOf } from "./suspects.ts";
 
 /** The maximum number of problems in a response. The measurements of their paths are reported regardless. */
 const problemsMax = 200;
 const namedNodesMax = 5;
 
-export interface CheckNetworkDeps {
+export interface CheckNetworkDeps extends ProbingDeps {
   readonly store: { view(): StoreView };
   readonly commands: ProbeCommands;
-  readonly random: Random;
 }
 
 /** Implements `skep network check`: has the nodes probe each other, and diagnoses the results. */
 export async function checkNetwork(
-  { ref, ports }: CheckNetworkRequest,
-  { store, commands, random }: CheckNetworkDeps,
+  { ref, ports, waitsForRounds }: CheckNetworkRequest,
+  deps: CheckNetworkDeps,
 ): Promise<CheckNetworkResponse> {
+  const { store, commands } = deps;
   // A request with ports only asks whether host processes already use them.
   if (ports.length > 0) {
     return {
@@ -46,37 +47,25 @@ export async function checkNetwork(
   // Add a temporary network to test VXLAN between all hosts. A fully encrypted swarm skips this: it needs no VXLAN
   // port, and its ingress network already connects all nodes.
   if (selectedNetwork === undefined && !encryptsAll(store.view().cluster()?.spec)) {
-    const vniSalt = Buffer.from(random.bytes(2)).readUInt16BE();
-    groups.splice(1, 0, testNetworkGroup(hosts.filter(isUp), vniSalt)); // Directly after the hosts.
+    groups.splice(1, 0, testNetworkGroup(hosts.filter(isUp))); // Directly after the hosts.
   }
   const vxlanPort = store.view().cluster()?.networkDefaults?.vxlanPort || defaultVxlanPort;
-  const { byNode, omitted } = planProbes(groups.map((group) => group.filter(isUp)));
-  const probeCommands = planProbeCommands(byNode, vxlanPort);
-  const prepared = await commands.prepare(probeCommands);
-  const results = await commands.run(probeCommands);
+  const plan = planProbes(groups.map((group) => group.filter(isUp)));
+  const run = waitsForRounds ? runInRounds : runAtOnce;
+  const { attempts, suspects, silentNodes, omitted } = await run(plan.pairs, vxlanPort, deps);
   const view = store.view();
-  const reported = [...byNode]
-    .flatMap(([nodeId, pairs]) =>
-      pairs.flatMap((pair, index) => {
-        const result = results.get(nodeId)?.[index];
-        return result === undefined ? [] : { ...pair, ...result };
-      }),
-    )
-    .filter(({ from, to }) => stillRuns(from, view) && stillRuns(to, view));
-  // A failed probe of the test network proves nothing if its target may not have been set up yet.
-  const isInconclusive = (outcome: ProbeOutcome): boolean => {
-    const { network, node } = outcome.to;
-    const wasSetUp = prepared.has(node.id) && results.has(node.id);
-    return network?.id === testNetworkId && !wasSetUp && hasMissingReplies(outcome);
-  };
-  const outcomes = reported.filter((outcome) => !isInconclusive(outcome));
+  const isCurrent = ({ pair }: Attempt): boolean =>
+    stillRuns(pair.from, view) && stillRuns(pair.to, view);
+  const didNotReport = ({ node }: Member): boolean => silentNodes.has(node.id);
+  const unconfirmed = new Set(suspects.filter(isCurrent).map(({ pair }) => nodePairKey(pair)));
+  const reported = attempts.filter((attempt) => attempt.result && isCurrent(attempt));
+  const outcomes = outcomesOf(reported.filter((attempt) => !isInconclusive(attempt)));
   const paths = pathsByNodes(outcomes.filter(({ sent }) => sent > 0));
-  const didNotReport = ({ node }: Member): boolean => byNode.has(node.id) && !results.has(node.id);
+  const lateTargets = reported.filter(isInconclusive).map(({ pair }) => pair.to);
   const problems = [
     ...hosts.filter((host) => !isUp(host) || didNotReport(host)).map(nodeProblem),
-    ...uncheckedProblems(
-      reported.filter((outcome) => isInconclusive(outcome) && !didNotReport(outcome.to)),
-    ),
+    ...lateSetupProblems(lateTargets.filter((target) => !didNotReport(target))),
+    ...unconfirmedProblems(unconfirmed.size),
     ...outcomes.filter(({ sent }) => sent === 0).map(sourceProblem),
     ...paths.flatMap((pairPaths) => diagnosePaths(pairPaths, vxlanPort)),
   ];
@@ -85,7 +74,7 @@ export async function checkNetwork(
   return {
     paths: paths.flat().map(summaryOf),
     problems: [...distinct.values()].slice(0, problemsMax),
-    omitted,
+    omitted: plan.omitted + omitted,
     warnings: [],
   };
 }
@@ -100,8 +89,9 @@ function stillRuns({ taskId }: Member, view: StoreView): boolean {
   return taskId === "" || (task !== undefined && isServing(task));
 }
 
-function hasMissingReplies({ sent, received, tcpFails, pathMtu, mtu }: ProbeOutcome): boolean {
-  return received < sent || tcpFails || pathMtu < mtu;
+/** A failed probe proves nothing if its target may not have been set up yet. */
+function isInconclusive(attempt: Attempt): boolean {
+  return !attempt.wasSetUp && symptomsOf(attempt) !== "";
 }
 
 function nodeProblem(host: Member): NetworkProblem {
@@ -117,9 +107,9 @@ function nodeProblem(host: Member): NetworkProblem {
 }
 
 // A problem, so that no client shows the network as fine.
-function uncheckedProblems(outcomes: readonly ProbeOutcome[]): NetworkProblem[] {
-  if (outcomes.length === 0) return [];
-  const names = [...new Set(outcomes.map(({ to }) => hostnameOf(to.node)))].sort(byText);
+function lateSetupProblems(targets: readonly Member[]): NetworkProblem[] {
+  if (targets.length === 0) return [];
+  const names = [...new Set(targets.map(({ node }) => hostnameOf(node)))].sort(byText);
   const nodes = names.length > namedNodesMax ? `${names.length} nodes` : names.join(", ");
   return [
     {
@@ -127,6 +117,17 @@ function uncheckedProblems(outcomes: readonly ProbeOutcome[]): NetworkProblem[] 
       problem: `Some paths to ${nodes} are unchecked, because the temporary network ${testNetworkId} was set up too late there.`,
       remedy:
         "This is a sign of load, not of a broken path. Check again when the nodes are less busy.",
+    },
+  ];
+}
+
+function unconfirmedProblems(nodePairs: number): NetworkProblem[] {
+  if (nodePairs === 0) return [];
+  return [
+    {
+      kind: "unchecked",
+      problem: `Some paths between ${nodePairs === 1 ? "two nodes" : `${nodePairs} pairs of nodes`} are unchecked: their probes failed under the check's load, with no time to repeat them.`,
+      remedy: "Fix the other problems, if any. Then check again, or check one network at a time.",
     },
   ];
 }

@@ -8,7 +8,7 @@ const natHint =
   ' If a router between the nodes changes source addresses, admit its own with "skep swarm update --data-path-from nodes,ADDRESS".';
 
 /** Round trips within a region take a few milliseconds; one of this length is a problem. */
-const slowMs = 150;
+export const slowMs = 150;
 const lossPercentMin = 1;
 
 /**

@@ -15,17 +15,10 @@ const firstVni = 4_194_304;
 
 const codec = messageCodec<NetworkInput, Network>("Network");
 
-/**
- * Makes the hosts members of a temporary network, to test VXLAN between nodes that share no network yet. The 16-bit
- * `salt` distinguishes its VNI from that of the previous check.
- */
-export function testNetworkGroup(hosts: readonly Member[], salt: number): Member[] {
+/** Makes the hosts members of a temporary network, to test VXLAN between nodes that share no network yet. */
+export function testNetworkGroup(hosts: readonly Member[]): Member[] {
   const network = codec.decode(
-    codec.encode({
-      id: testNetworkId,
-      vni: firstVni + salt,
-      spec: { annotations: { name: testNetworkId } },
-    }),
+    codec.encode({ id: testNetworkId, spec: { annotations: { name: testNetworkId } } }),
   );
   return hosts.map((host, index) => ({
     ...host,
@@ -34,10 +27,14 @@ export function testNetworkGroup(hosts: readonly Member[], salt: number): Member
   }));
 }
 
-/** Builds the probe command for each node. */
+/**
+ * Builds the probe command for each node that sends probes, or gets them on the temporary network. The 16-bit `vniSalt`
+ * distinguishes that network from those of earlier rounds.
+ */
 export function planProbeCommands(
   byNode: ReadonlyMap<string, readonly Pair[]>,
   vxlanPort: number,
+  vniSalt: number,
 ): Map<string, ProbeCommand> {
   const testNetworks = new Map<string, TrialNetwork>();
   const connect = ({ node, network, address }: Member, peer: Member): void => {
@@ -45,7 +42,7 @@ export function planProbeCommands(
     const dataPathAddress = node.description?.dataPathAddress ?? "";
     const testNetwork: TrialNetwork = testNetworks.get(node.id) ?? {
       id: testNetworkId,
-      vni: network.vni,
+      vni: firstVni + vniSalt,
       port: vxlanPort,
       address,
       dataPathAddress,
@@ -59,9 +56,9 @@ export function planProbeCommands(
     connect(to, from);
   }
   return new Map(
-    [...byNode].map(([nodeId, pairs]) => [
+    [...byNode.keys(), ...testNetworks.keys()].map((nodeId) => [
       nodeId,
-      { probes: pairs.map(probeOf), trial: testNetworks.get(nodeId) ?? null },
+      { probes: (byNode.get(nodeId) ?? []).map(probeOf), trial: testNetworks.get(nodeId) ?? null },
     ]),
   );
 }

@@ -1,4 +1,5 @@
 import { addressOf } from "../../base/ip.ts";
+import { byText } from "../../base/lists.ts";
 import type { Network } from "../../gen/skep/Network.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import { isServing } from "../../model/networks/endpoint-assignments.ts";
@@ -64,30 +65,39 @@ export function probeGroupsOf(view: StoreView, selected: Network | undefined): M
 }
 
 /**
- * Chooses the pairs to probe, keyed by source node id. In round N, each member probes the member N places after it, so
- * the limits are shared fairly.
+ * Chooses the pairs to probe. In pass N, each member gets the member N places after it, so the limits are shared
+ * fairly.
  */
 export function planProbes(
   groups: readonly (readonly Member[])[],
   limits = probesMax,
-): { byNode: Map<string, Pair[]>; omitted: number } {
-  const byNode = new Map<string, Pair[]>();
-  let count = 0;
+): { pairs: Pair[]; omitted: number } {
+  const pairs: Pair[] = [];
+  const countByNode = new Map<string, number>();
   let previousCount = -1;
-  // Stop after the first round that adds no pair.
-  for (let distance = 1; count > previousCount; distance += 1) {
-    previousCount = count;
+  // Stop after the first pass that adds no pair.
+  for (let distance = 1; pairs.length > previousCount; distance += 1) {
+    previousCount = pairs.length;
     for (const group of groups.filter(({ length }) => length > distance)) {
       for (const [index, from] of group.entries()) {
         const to = group[(index + distance) % group.length];
-        const pairs = byNode.get(from.node.id) ?? [];
-        if (to === undefined || pairs.length >= limits.perNode || count >= limits.total) continue;
+        const count = countByNode.get(from.node.id) ?? 0;
+        if (to === undefined || count >= limits.perNode || pairs.length >= limits.total) continue;
         pairs.push({ from, to });
-        byNode.set(from.node.id, pairs);
-        count += 1;
+        countByNode.set(from.node.id, count + 1);
       }
     }
   }
   const possiblePairs = groups.reduce((sum, { length }) => sum + length * (length - 1), 0);
-  return { byNode, omitted: possiblePairs - count };
+  return { pairs, omitted: possiblePairs - pairs.length };
+}
+
+/** Equal for all probes between two nodes, in both directions. */
+export function nodePairKey({ from, to }: Pair): string {
+  return [from.node.id, to.node.id].sort(byText).join(" ");
+}
+
+/** Equal for the probes between two nodes on one network. */
+export function pathKey(pair: Pair): string {
+  return `${nodePairKey(pair)} ${pair.from.network?.id ?? ""}`;
 }

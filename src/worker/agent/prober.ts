@@ -29,7 +29,7 @@ import { findHeldPorts } from "./held-ports.ts";
 const staggerMs = 10;
 /**
  * For the temporary test network (`trial`): how long to wait for peers that have not set it up in advance, and how
- * long it stays. That must exceed the leader's timeouts for both steps of a check.
+ * long it stays. That must exceed the leader's timeouts for both steps of a round.
  */
 const testNetworkTimes = { setupMs: 3_000, lifeMs: 25_000 };
 

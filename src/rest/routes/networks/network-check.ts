@@ -43,11 +43,12 @@ export async function checkNetworks({ query }: RestRequest, context: RestContext
 // The first probes of a node that has just joined are lost, so problems count only if a later check has them too.
 async function checkSettled({ backend: { cluster }, clock }: RestContext, ref: string) {
   const startedAtMs = clock.now();
-  const first = await cluster.checkNetwork({ ref });
+  const check = () => cluster.checkNetwork({ ref, waitsForRounds: true });
+  const first = await check();
   if (first.problems.length === 0) return first;
   const { nodes } = await cluster.listNodes({ filters: noFilters });
   const isNew = nodes.some(({ meta }) => startedAtMs - timestampMs(meta?.createdAt) < settleMs);
   if (!isNew) return first;
   await sleep(clock, pauseMs);
-  return await cluster.checkNetwork({ ref });
+  return await check();
 }

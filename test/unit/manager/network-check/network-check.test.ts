@@ -116,15 +116,15 @@ describe("a check of the networks", () => {
 
   it("probes all pairs, or as many as its limits allow", () => {
     const plan = (perNode: number, total: number): string => {
-      const { byNode, omitted } = planProbes([["a", "b", "c"].map((id) => member(id))], {
+      const { pairs, omitted } = planProbes([["a", "b", "c"].map((id) => member(id))], {
         perNode,
         total,
       });
-      return `${[...byNode.values()].flat().map(({ from, to }) => from.name + to.name)} +${omitted}`;
+      return `${pairs.map(({ from, to }) => from.name + to.name)} +${omitted}`;
     };
-    assert.equal(plan(9, 9), "ab,ac,bc,ba,ca,cb +0");
+    assert.equal(plan(9, 9), "ab,bc,ca,ac,ba,cb +0");
     assert.equal(plan(1, 9), "ab,bc,ca +3");
-    assert.equal(plan(9, 4), "ab,ac,bc,ca +2");
+    assert.equal(plan(9, 4), "ab,bc,ca,ac +2");
   });
 
   it("waits for a survey of ports, which leaves out slow nodes", async () => {
@@ -203,11 +203,12 @@ describe("a silent container in a check of its network", () => {
         );
       };
       const { problems } = await checkNetwork(
-        { ref: "backend", ports: [] },
+        { ref: "backend", ports: [], waitsForRounds: true },
         {
           store: { view: () => view },
           commands: partOf({ prepare: async () => new Set<string>(), run }),
           random: seededRandom(1),
+          clock: new FakeClock(),
         },
       );
       assert.deepEqual(

@@ -15,6 +15,7 @@ import {
   testNetworkId,
 } from "../../../../src/manager/network-check/plan-commands.ts";
 import { aNetwork } from "../../../support/fakes/builders.ts";
+import { FakeClock } from "../../../support/fakes/fake-clock.ts";
 import { aHost, down, stateWith } from "../../../support/fakes/states.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 import { having, type Parts, partOf, table } from "../../../support/tables.ts";
@@ -107,11 +108,12 @@ describe("a check of the network", () => {
     );
     const view = stateWith({ node: [...node, aHost(4)] });
     const { problems } = await checkNetwork(
-      { ref: "", ports: [] },
+      { ref: "", ports: [], waitsForRounds: true },
       {
         store: { view: () => view },
         commands: partOf({ prepare: async () => new Set<string>(), run: async () => new Map() }),
         random: seededRandom(1),
+        clock: new FakeClock(),
       },
     );
     having([
@@ -159,8 +161,8 @@ describe("a check of the network", () => {
           ),
       });
       const { problems } = await checkNetwork(
-        { ref: "", ports: [] },
-        { store: { view: () => view }, commands, random: seededRandom(1) },
+        { ref: "", ports: [], waitsForRounds: true },
+        { store: { view: () => view }, commands, random: seededRandom(1), clock: new FakeClock() },
       );
       assert.deepEqual(
         problems.map(({ kind }) => kind),
@@ -187,6 +189,7 @@ table(
     planProbeCommands(
       new Map([["node1", [probe({ from: { ...member(1), network: aNetwork({ id }) } })]]]),
       4789,
+      0,
     ).get("node1")?.trial,
   {
     "for probes on it": [testNetworkId, having({ port: 4789 })],
