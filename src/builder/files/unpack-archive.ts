@@ -11,13 +11,13 @@ import {
 import { posix } from "node:path";
 import { ClusterError, invalidArgument, isClusterError } from "../../base/errors.ts";
 import { type BytePath, bytePathToText } from "../../base/file-selection/match-source.ts";
+import { encodePath } from "../../base/tar/file-names.ts";
+import { readTar } from "../../base/tar/read-tar.ts";
+import { blockBytes, isTarHeader, type TarHeader } from "../../base/tar/tar-header.ts";
 import { createFile, setMetadata } from "../../image/layers/blocking-files.ts";
 import { decompress, peek } from "../../image/layers/decompress.ts";
 import { linkTarget, makeNodeEntry, timeOf } from "../../image/layers/entry-files.ts";
-import { encodePath } from "../../image/layers/file-names.ts";
-import { readTar } from "../../image/layers/read-tar.ts";
 import { decodeSparse, type FileContent } from "../../image/layers/sparse-file.ts";
-import { blockBytes, isTarHeader, type TarHeader } from "../../image/layers/tar-header.ts";
 import type { Destination } from "./copy-source.ts";
 import { fileError, makeFolders, openFolder, withHostPath } from "./open-folders.ts";
 import { statInRoot } from "./resolve-path.ts";

@@ -7,11 +7,11 @@ import {
   isDiskFailure,
   isShortage,
 } from "../../base/errors.ts";
+import { readTar, type TarEntry } from "../../base/tar/read-tar.ts";
+import { blockBytes, isTarHeader } from "../../base/tar/tar-header.ts";
 import type { ContentStore } from "../content-store.ts";
 import type { LayerStore } from "../layer-store.ts";
 import { decompress, peek } from "../layers/decompress.ts";
-import { readTar, type TarEntry } from "../layers/read-tar.ts";
-import { blockBytes, isTarHeader } from "../layers/tar-header.ts";
 
 const entriesMax = 20_000;
 /** PATH_MAX. A tar file itself allows names of 4 MiB. */

@@ -11,10 +11,10 @@ import {
   openSync,
   writeSync,
 } from "node:fs";
+import type { TarHeader } from "../../base/tar/tar-header.ts";
 import { applyXattrs, ownerId, timeOf } from "./entry-files.ts";
 import { beginWriteback } from "./linux-files.ts";
 import type { FileContent } from "./sparse-file.ts";
-import type { TarHeader } from "./tar-header.ts";
 
 // Synchronous versions of the functions in `entry-files.ts`, for the layer worker thread.
 

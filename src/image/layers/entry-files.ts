@@ -1,10 +1,10 @@
 import { constants } from "node:fs";
 import { chmod, type FileHandle, lchown, lutimes, open } from "node:fs/promises";
 import { ClusterError } from "../../base/errors.ts";
+import { encodePath } from "../../base/tar/file-names.ts";
+import type { TarHeader } from "../../base/tar/tar-header.ts";
 import { invalidLayerError } from "./entry-path.ts";
-import { encodePath } from "./file-names.ts";
 import { makeNode, setXattr } from "./linux-files.ts";
-import type { TarHeader } from "./tar-header.ts";
 
 /** chown(2) takes 2^32 - 1 to mean "unchanged". */
 const idMax = 2 ** 32 - 2;

@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import { ClusterError } from "../../base/errors.ts";
-import { encodePath } from "./file-names.ts";
+import { encodePath } from "../../base/tar/file-names.ts";
 
 const depthMax = 255;
 const nameBytesMax = 255;

@@ -13,10 +13,10 @@ import {
 import { setImmediate } from "node:timers/promises";
 import { ClusterError } from "../../base/errors.ts";
 import { deviceNumbers } from "../../base/kernel/device-numbers.ts";
+import { blockBytes } from "../../base/tar/tar-header.ts";
+import { encodeHeader, type NewEntry, paddingOf } from "../../base/tar/write-header.ts";
 import { hasXattrs, opaqueXattr, readXattrs } from "./linux-files.ts";
 import { type OutlinePaths, OutlineWriter } from "./outline-file.ts";
-import { blockBytes } from "./tar-header.ts";
-import { encodeHeader, type NewEntry, paddingOf } from "./write-header.ts";
 
 /** O_NOATIME avoids a metadata write for each file read. */
 const readFlags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NOATIME;

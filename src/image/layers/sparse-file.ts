@@ -1,8 +1,8 @@
 import type { ClusterError } from "../../base/errors.ts";
+import { decodePath, encodePath } from "../../base/tar/file-names.ts";
+import type { TarEntry } from "../../base/tar/read-tar.ts";
+import { blockBytes, type TarHeader } from "../../base/tar/tar-header.ts";
 import { invalidLayerError } from "./entry-path.ts";
-import { decodePath, encodePath } from "./file-names.ts";
-import type { TarEntry } from "./read-tar.ts";
-import { blockBytes, type TarHeader } from "./tar-header.ts";
 
 const mapBytesMax = 2 ** 20;
 

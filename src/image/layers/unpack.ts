@@ -9,15 +9,15 @@ import {
   symlinkSync,
 } from "node:fs";
 import { ClusterError, errnoCode, failedPrecondition } from "../../base/errors.ts";
+import { decodePath, encodePath } from "../../base/tar/file-names.ts";
+import { readTar, type TarEntry } from "../../base/tar/read-tar.ts";
+import type { TarHeader } from "../../base/tar/tar-header.ts";
 import { createFile, setMetadata } from "./blocking-files.ts";
 import { isWhiteoutDevice, linkTarget, makeNodeEntry, timeOf } from "./entry-files.ts";
 import { classifyEntry, type EntryPath, invalidLayerError, parseEntryPath } from "./entry-path.ts";
-import { decodePath, encodePath } from "./file-names.ts";
 import { makeNode, opaqueXattr, setXattr } from "./linux-files.ts";
 import { OutlineWriter } from "./outline-file.ts";
-import { readTar, type TarEntry } from "./read-tar.ts";
 import { decodeSparse, type FileContent } from "./sparse-file.ts";
-import type { TarHeader } from "./tar-header.ts";
 
 export interface UnpackOptions {
   /** Limits against layers that would fill the disk. */

@@ -6,6 +6,9 @@ import type { Readable } from "node:stream";
 import { ClusterError, invalidArgument, unlessMissing } from "../../base/errors.ts";
 import { openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
 import { WrittenFileSystems } from "../../base/kernel/sync-file-system.ts";
+import { encodePath } from "../../base/tar/file-names.ts";
+import { readTar } from "../../base/tar/read-tar.ts";
+import type { TarHeader } from "../../base/tar/tar-header.ts";
 import { decompress } from "../../image/layers/decompress.ts";
 import {
   applyMetadata,
@@ -13,9 +16,6 @@ import {
   makeNodeEntry,
   writeFileEntry,
 } from "../../image/layers/entry-files.ts";
-import { encodePath } from "../../image/layers/file-names.ts";
-import { readTar } from "../../image/layers/read-tar.ts";
-import type { TarHeader } from "../../image/layers/tar-header.ts";
 import { hostOwner, type Owner } from "../../runtime/userns/id-map.ts";
 import { openPath, type RootedPath } from "./container-path.ts";
 

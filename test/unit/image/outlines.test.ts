@@ -4,9 +4,9 @@ import { readdir, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
+import { encodeHeader } from "../../../src/base/tar/write-header.ts";
 import { ContentStore } from "../../../src/image/content-store.ts";
 import { LayerStore } from "../../../src/image/layer-store.ts";
-import { encodeHeader } from "../../../src/image/layers/write-header.ts";
 import { tempFolder } from "../../support/folders.ts";
 import { packTar, sha256, type TarEntry } from "../../support/images/test-image.ts";
 

@@ -1,8 +1,8 @@
 import { constants } from "node:fs";
 import { open } from "node:fs/promises";
 import { failedPrecondition } from "../../../../base/errors.ts";
-import { encodePath } from "../../../../image/layers/file-names.ts";
-import { readTar } from "../../../../image/layers/read-tar.ts";
+import { encodePath } from "../../../../base/tar/file-names.ts";
+import { readTar } from "../../../../base/tar/read-tar.ts";
 import { type Entry, quotePath, splitLine } from "../../../storage/worker/manifest/entry.ts";
 import { linesOf } from "../../../storage/worker/manifest/lines.ts";
 import { manifestOf } from "../../../storage/worker/manifest/manifest-thread.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { readTar } from "../../../src/image/layers/read-tar.ts";
+import { readTar } from "../../../src/base/tar/read-tar.ts";
 import { tempFolder } from "../../support/folders.ts";
 import { packTar } from "../../support/images/test-image.ts";
 
