@@ -87,7 +87,7 @@ export async function makeFolderDurably(path: string, mode = 0o777): Promise<voi
 }
 
 /** Makes renames and creations in a folder durable. */
-export async function syncFolder(path: string): Promise<void> {
+export async function syncFolder(path: string | Buffer): Promise<void> {
   const folder = await openIfAllowed(path);
   try {
     await folder?.sync();
@@ -112,7 +112,7 @@ async function syncTree(path: string): Promise<void> {
 }
 
 // A non-root user may have write permission without read permission. Such a path cannot be opened for fsync.
-async function openIfAllowed(path: string): Promise<FileHandle | undefined> {
+async function openIfAllowed(path: string | Buffer): Promise<FileHandle | undefined> {
   return await open(path, "r").catch((error: unknown) => {
     if (errnoCode(error) === "EACCES") return undefined;
     throw error;

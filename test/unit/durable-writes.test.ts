@@ -24,7 +24,7 @@ const exceptions: Readonly<Record<string, string>> = {
     platform/backups/daemon/saved-images/image-archive image/image-index runtime/rootfs/standard-files worker/pressure/probe-disk
     platform/backups/worker/restore-snapshot platform/storage/worker/manifest/manifest-thread`,
   "they write drafts or trees, which are synced before they count": `
-    builder/cache/cache-mounts builder/files/copy-source builder/run/step-folder cli/volume/local-files
+    builder/cache/cache-mounts builder/files/copy-source builder/run/step-folder cli/volume/unpack-to
     cli/volume/fetch-path image/downloads/partial-blob image/content-store image/layers/blocking-files
     image/layers/entry-files image/layer-store image/layers/outline-file image/layers/outlines
     worker/containers/archive-write platform/storage/worker/project-files/entry-files

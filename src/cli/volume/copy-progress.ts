@@ -1,6 +1,9 @@
 import { formatBytes } from "../../base/size.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
 
+/** What packing and unpacking report. */
+export type Progress = Pick<CopyProgress, "add" | "warnSkipped">;
+
 /** Shows the progress of a copy on stderr, because stdout may carry an archive. */
 export class CopyProgress {
   /** 0 if it is not known. */
@@ -13,16 +16,20 @@ export class CopyProgress {
     this.#isQuiet = isQuiet;
   }
 
-  async *countBytes(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  add(bytes: number): void {
+    this.#bytes += bytes;
+    if (this.#isQuiet) return;
     const { isTTY } = process.stderr;
-    const intervalMs = isTTY ? 200 : 2_000;
+    if (performance.now() - this.#shownAtMs < (isTTY ? 200 : 2_000)) return;
+    this.#shownAtMs = performance.now();
+    const total = this.totalBytes > 0 ? ` of ${formatBytes(this.totalBytes)}` : "";
+    show(`Copying: ${formatBytes(this.#bytes)}${total}`, isTTY ? "\r" : "\n");
+  }
+
+  async *countBytes(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     for await (const chunk of chunks) {
       yield chunk;
-      this.#bytes += chunk.length;
-      if (this.#isQuiet || performance.now() - this.#shownAtMs < intervalMs) continue;
-      this.#shownAtMs = performance.now();
-      const total = this.totalBytes > 0 ? ` of ${formatBytes(this.totalBytes)}` : "";
-      show(`Copying: ${formatBytes(this.#bytes)}${total}`, isTTY ? "\r" : "\n");
+      this.add(chunk.length);
     }
   }
 

@@ -12,8 +12,9 @@ import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts"
 import { fullVolumeNames, type NameUse } from "../project/short-names.ts";
 import type { OpenSession, Session } from "../session.ts";
 import { CopyProgress } from "./copy-progress.ts";
-import { packPath, sizeOfPath, unpackTo } from "./local-files.ts";
+import { packPath, sizeOfPath } from "./pack-path.ts";
 import { parseCopy } from "./remove-volumes.ts";
+import { unpackTo } from "./unpack-to.ts";
 
 interface CopyFlags extends ProjectFlags {
   readonly copy?: string;
@@ -147,7 +148,7 @@ async function copyOut(source: Remote, to: string, progress: CopyProgress): Prom
 async function copyIn(from: string, target: Remote, progress: CopyProgress): Promise<void> {
   // "unpack" keeps the file owners in the user's archive, and "write" ignores them.
   const action = from === "-" ? "unpack" : "write";
-  const write = async (folder: string, archive: AsyncIterable<Buffer>) => {
+  const write = async (folder: string, archive: Iterable<Buffer> | AsyncIterable<Buffer>) => {
     await runToEnd(target.request(action, folder, Readable.from(archive, { objectMode: false })));
   };
   const { inVolume } = target;
@@ -157,7 +158,7 @@ async function copyIn(from: string, target: Remote, progress: CopyProgress): Pro
     return await written.finally(() => process.stdin.destroy());
   }
   const isInside = goesInside(await statLocal(from), target);
-  progress.totalBytes = await sizeOfPath(from);
+  progress.totalBytes = sizeOfPath(from);
   if (target.kind === "folder") {
     const name = isInside ? basename(resolve(from)) : ".";
     await write(inVolume, packPath(from, name, progress));

@@ -9,7 +9,7 @@ import { sortedByTime } from "../../../src/cli/logs/sort-lines.ts";
 import { resolveShortName, shadowedName } from "../../../src/cli/project/short-names.ts";
 import { goesInside } from "../../../src/cli/volume/copy.ts";
 import { CopyProgress } from "../../../src/cli/volume/copy-progress.ts";
-import { unpackTo } from "../../../src/cli/volume/local-files.ts";
+import { unpackTo } from "../../../src/cli/volume/unpack-to.ts";
 import { SeenLines } from "../../../src/client/text/seen-lines.ts";
 import { startOrder } from "../../../src/operations/services/stop-and-start.ts";
 import { tempFolder } from "../../support/folders.ts";

@@ -7,7 +7,8 @@ import { writeOutputFile } from "../../../src/cli/output/output-file.ts";
 import type { Session } from "../../../src/cli/session.ts";
 import { backup } from "../../../src/cli/swarm/swarm-backup.ts";
 import { fetchPath } from "../../../src/cli/volume/fetch-path.ts";
-import { packPath, unpackTo } from "../../../src/cli/volume/local-files.ts";
+import { packPath } from "../../../src/cli/volume/pack-path.ts";
+import { unpackTo } from "../../../src/cli/volume/unpack-to.ts";
 import {
   contextsPath,
   readContexts,
@@ -18,12 +19,7 @@ import { durableChanges } from "../../support/disks/durable-changes.ts";
 import { readFiles, tempFolder, writeFiles } from "../../support/folders.ts";
 import { partOf } from "../../support/tables.ts";
 
-const progress = {
-  async *countBytes(chunks: AsyncIterable<Buffer>) {
-    yield* chunks;
-  },
-  warnSkipped: () => {},
-};
+const progress = { add: () => {}, warnSkipped: () => {} };
 
 durableChanges("the CLI's files", {
   "keep the first context": {
@@ -64,7 +60,11 @@ durableChanges("the CLI's files", {
   "have whole files of a copied folder": {
     change(folder) {
       const source = writeFiles(tempFolder("source"), { "deep/a": "new" });
-      return unpackTo(join(folder, "to"), packPath(source, "from", progress), progress);
+      return unpackTo(
+        join(folder, "to"),
+        Readable.from(packPath(source, "from", progress)),
+        progress,
+      );
     },
     read: (folder) => readFiles(folder)["to/deep/a"],
     states: [undefined, "new"],
