@@ -19,6 +19,7 @@ const { metafile, outputFiles } = await build({
   entryPoints: {
     skepd: join(dist, "src/daemon/main.js"),
     "layer-thread-main": join(dist, "src/image/layers/layer-thread-main.js"),
+    "archive-thread-main": join(dist, "src/worker/containers/archive-thread-main.js"),
     "file-thread-main": join(dist, "src/builder/files/file-thread-main.js"),
     "manifest-thread-main": join(dist, "src/platform/storage/worker/manifest/manifest-thread-main.js"),
     "search-thread-main": join(dist, "src/runtime/logs/search/search-thread-main.js"),

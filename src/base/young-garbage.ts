@@ -10,18 +10,28 @@ export const streamChunkBytes = 120 * 1024;
 const gcIntervalBytes = 4 * 2 ** 20;
 
 /**
- * Passes through a stream of large, freshly allocated buffers, forcing a minor GC every few MiB. Buffers take almost no
- * space in the young generation, so V8 would let dead ones pile up until they trigger a far more expensive full GC.
+ * Returns a function that counts the bytes of a stream's freshly allocated buffers, and forces a minor GC every few
+ * MiB. Buffers take almost no space in the young generation, so V8 would let dead ones pile up until they trigger a far
+ * more expensive full GC. `copies` is how often each byte is allocated on its way through this process.
  */
+export function periodicGc(copies = 1): (bytes: number) => void {
+  let garbageBytes = 0;
+  return (bytes) => {
+    garbageBytes += bytes * copies;
+    if (garbageBytes < gcIntervalBytes) return;
+    garbageBytes = 0;
+    collectGarbage("young");
+  };
+}
+
+/** Passes through a stream of large buffers, and counts them with `periodicGc`. */
 export async function* withPeriodicGc<Chunk extends Uint8Array>(
   source: AsyncIterable<Chunk>,
+  copies = 1,
 ): AsyncGenerator<Chunk, void, void> {
-  let bytes = 0;
+  const count = periodicGc(copies);
   for await (const chunk of source) {
     yield chunk;
-    bytes += chunk.length;
-    if (bytes < gcIntervalBytes) continue;
-    bytes = 0;
-    collectGarbage("young");
+    count(chunk.length);
   }
 }

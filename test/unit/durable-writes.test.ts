@@ -26,8 +26,8 @@ const exceptions: Readonly<Record<string, string>> = {
   "they write drafts or trees, which are synced before they count": `
     builder/cache/cache-mounts builder/files/copy-source builder/run/step-folder cli/volume/unpack-to
     cli/volume/fetch-path image/downloads/partial-blob image/content-store image/layers/blocking-files
-    image/layers/entry-files image/layer-store image/layers/outline-file image/layers/outlines
-    worker/containers/archive-write platform/storage/worker/project-files/entry-files
+    image/layer-store image/layers/outline-file image/layers/outlines
+    worker/containers/staged-files platform/storage/worker/project-files/entry-files
     platform/storage/worker/project-files/staged-entries platform/storage/worker/managed/copy-into-mount platform/storage/worker/managed/tmpfs-files
     worker/volumes/fill-volume`,
   "logs may lose their last lines": `

@@ -15,6 +15,7 @@ interface SerializedError {
   readonly code: string | undefined;
   readonly isClusterError: boolean;
   readonly syscall: string | undefined;
+  readonly details: ClusterError["details"];
   readonly cause?: SerializedError | undefined;
 }
 
@@ -155,6 +156,7 @@ function serializeError(error: unknown): SerializedError {
     code: errnoCode(error),
     isClusterError: error instanceof ClusterError,
     syscall: error instanceof Error && "syscall" in error ? String(error.syscall) : undefined,
+    details: error instanceof ClusterError ? error.details : {},
     cause: error instanceof ClusterError && error.cause ? serializeError(error.cause) : undefined,
   };
 }
@@ -164,10 +166,12 @@ function deserializeError({
   code,
   isClusterError,
   syscall,
+  details,
   cause,
 }: SerializedError): Error {
   if (isClusterError)
     return new ClusterError(code as ErrorCode, message, {
+      details,
       cause: cause && deserializeError(cause),
     });
   return Object.assign(new Error(message), { code }, syscall === undefined ? {} : { syscall });

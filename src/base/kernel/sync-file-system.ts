@@ -1,4 +1,4 @@
-import { type FileHandle, open, stat } from "node:fs/promises";
+import { type FileHandle, open } from "node:fs/promises";
 import koffi from "koffi";
 import { ClusterError } from "../errors.ts";
 
@@ -38,9 +38,8 @@ export class WrittenFileSystems {
   /**
    * Call before writing to the folder: syncfs(2) only reports write errors that occur after the descriptor is opened.
    */
-  async add(folder: string): Promise<void> {
-    const { dev } = await stat(folder);
-    if (!this.#byDevice.has(dev)) this.#byDevice.set(dev, await open(folder, "r"));
+  async add(folder: string, device: number): Promise<void> {
+    if (!this.#byDevice.has(device)) this.#byDevice.set(device, await open(folder, "r"));
   }
 
   async sync(): Promise<void> {

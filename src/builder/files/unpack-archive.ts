@@ -140,7 +140,7 @@ class ArchiveWriter {
     if (before !== undefined && !isMerged) rmSync(hostPath, { recursive: true });
     switch (type) {
       case "file":
-        return await createFile(hostPath, header, content, false);
+        return await createFile(hostPath, header, content, "never");
       case "link":
         return withHostPath(
           this.#root,

@@ -4,6 +4,8 @@ import {
   constants,
   fchmodSync,
   fchownSync,
+  fstatSync,
+  fsyncSync,
   ftruncateSync,
   futimesSync,
   lchownSync,
@@ -11,26 +13,28 @@ import {
   openSync,
   writeSync,
 } from "node:fs";
+import { openPathOnly } from "../../base/kernel/open-in-root.ts";
 import type { TarHeader } from "../../base/tar/tar-header.ts";
 import { applyXattrs, ownerId, timeOf } from "./entry-files.ts";
 import { beginWriteback } from "./linux-files.ts";
 import type { FileContent } from "./sparse-file.ts";
 
-// Synchronous versions of the functions in `entry-files.ts`, for the layer worker thread.
+// These functions block, so they are for worker threads and child processes.
 
-/** Smaller files get no early writeback. `LayerSync` flushes them in bulk. */
+/** Smaller files get no early writeback, because the later sync flushes them in bulk. */
 const writebackBytesMin = 128 * 1024;
 const writebackStepBytes = 8 * 2 ** 20;
 
 /**
- * Creates a regular file. With `isDurable`, starts writeback early so that it overlaps with unpacking the next files.
+ * Creates a regular file. If it is synced "later", writeback starts early so that it overlaps with the next files.
  */
 export async function createFile(
   target: Buffer,
   header: TarHeader,
   content: FileContent,
-  isDurable: boolean,
+  sync: "never" | "later" | "now",
 ): Promise<void> {
+  const isDurable = sync !== "never";
   const { O_CREAT, O_EXCL, O_NOFOLLOW, O_WRONLY } = constants;
   const fd = openSync(target, O_CREAT | O_EXCL | O_NOFOLLOW | O_WRONLY, 0o600);
   try {
@@ -60,6 +64,7 @@ export async function createFile(
     fchmodSync(fd, header.mode & 0o7777);
     const time = timeOf(header);
     futimesSync(fd, time, time);
+    if (sync === "now") fsyncSync(fd);
   } finally {
     closeSync(fd);
   }
@@ -69,6 +74,16 @@ export async function createFile(
 export function setMetadata(target: Buffer, header: TarHeader): void {
   lchownSync(target, ownerId(header.uid), ownerId(header.gid));
   applyXattrs(target, header);
-  if (header.type !== "symlink") chmodSync(target, header.mode & 0o7777);
+  if (header.type !== "symlink") setMode(target, header.mode & 0o7777);
   if (header.type !== "directory") lutimesSync(target, timeOf(header), timeOf(header));
+}
+
+// chmod(2) follows a symbolic link, which a running container may have put in the entry's place.
+function setMode(target: Buffer, mode: number): void {
+  const fd = openSync(target, openPathOnly | constants.O_NOFOLLOW);
+  try {
+    if (!fstatSync(fd).isSymbolicLink()) chmodSync(`/proc/self/fd/${fd}`, mode);
+  } finally {
+    closeSync(fd);
+  }
 }

@@ -131,7 +131,10 @@ function feed(source: AsyncIterable<Uint8Array>, target: NodeJS.WritableStream):
     try {
       for await (const chunk of source) {
         if (failed) return;
-        if (!target.write(chunk)) await waitUntilWritable(target);
+        // The target keeps the chunk, but shared memory is overwritten when the next one is requested.
+        const isShared = chunk.buffer instanceof SharedArrayBuffer;
+        const owned = isShared ? Buffer.allocUnsafe(chunk.length).fill(chunk) : chunk;
+        if (!target.write(owned)) await waitUntilWritable(target);
       }
       target.end();
     } catch (error) {

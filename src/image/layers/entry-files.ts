@@ -1,5 +1,3 @@
-import { constants } from "node:fs";
-import { chmod, type FileHandle, lchown, lutimes, open } from "node:fs/promises";
 import { ClusterError } from "../../base/errors.ts";
 import { encodePath } from "../../base/tar/file-names.ts";
 import type { TarHeader } from "../../base/tar/tar-header.ts";
@@ -10,36 +8,6 @@ import { makeNode, setXattr } from "./linux-files.ts";
 const idMax = 2 ** 32 - 2;
 const linkBytesMax = 4095;
 const xattrPrefix = "SCHILY.xattr.";
-
-/** Creates a regular file with the content, owner, mode and time of a tar entry. */
-export async function writeFileEntry(
-  target: Buffer,
-  header: TarHeader,
-  content: AsyncIterable<Uint8Array>,
-  { isSynced } = { isSynced: false },
-): Promise<void> {
-  const { O_CREAT, O_EXCL, O_NOFOLLOW, O_WRONLY } = constants;
-  const file: FileHandle = await open(target, O_CREAT | O_EXCL | O_NOFOLLOW | O_WRONLY, 0o600);
-  try {
-    for await (const chunk of content) await file.writeFile(chunk);
-    await file.chown(ownerId(header.uid), ownerId(header.gid));
-    applyXattrs(target, header);
-    // Set after chown, which clears the setuid and setgid bits.
-    await file.chmod(header.mode & 0o7777);
-    await file.utimes(timeOf(header), timeOf(header));
-    if (isSynced) await file.sync();
-  } finally {
-    await file.close();
-  }
-}
-
-/** Sets the owner, extended attributes, mode and time of a tar entry. Does not follow symbolic links. */
-export async function applyMetadata(target: Buffer, header: TarHeader): Promise<void> {
-  await lchown(target, ownerId(header.uid), ownerId(header.gid));
-  applyXattrs(target, header);
-  if (header.type !== "symlink") await chmod(target, header.mode & 0o7777);
-  if (header.type !== "directory") await lutimes(target, timeOf(header), timeOf(header));
-}
 
 /** Leaves out "trusted." attributes, which have a meaning for overlayfs. */
 export function applyXattrs(target: Buffer, header: TarHeader): void {

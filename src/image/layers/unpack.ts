@@ -145,7 +145,7 @@ class LayerWriter {
     switch (type) {
       case "file":
         if (!isSparse) this.#outline?.addFileReference(encodePath(path.join("/")), header.size);
-        await createFile(target, header, content, this.#options.isDurable === true);
+        await createFile(target, header, content, this.#options.isDurable ? "later" : "never");
         return;
       case "directory":
         if (existing === undefined || !existing.isDirectory()) mkdirSync(target, { mode: 0o755 });

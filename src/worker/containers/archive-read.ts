@@ -2,9 +2,12 @@ import { closeSync, constants, fstatSync } from "node:fs";
 import { posix } from "node:path";
 import { ClusterError } from "../../base/errors.ts";
 import { spawn } from "../../base/spawn.ts";
+import { withPeriodicGc } from "../../base/young-garbage.ts";
 import { openPath, type RootedPath } from "./container-path.ts";
 
 const stderrBytesMax = 4096;
+/** What tar writes at a time, and Node reads at most. With the default of 10 KiB, the daemon would wake more often. */
+const recordBytes = 64 * 1024;
 /** The exit code of GNU tar when files have changed while they were read. */
 const changedExitCode = 1;
 
@@ -40,7 +43,7 @@ export function readArchive(
     ...["--absolute-names", "--anchored", ...skipped.map((folder) => `--exclude=./${folder}/*`)],
     ...["--numeric-owner", "-C", "/proc/self/fd/3"], // see `streamTarOutput`
     ...["--transform", transform, ...nameRootEntry],
-    ...["-cf", "-", "--"],
+    ...[`--record-size=${recordBytes}`, "-cf", "-", "--"],
     isFolder ? "." : base,
   ];
   // In the container's user namespace, tar sees the owners that the container sees.
@@ -87,7 +90,7 @@ async function* streamTarOutput(
   });
   ended.catch(() => {}); // handled below, unless the reader stops before
   try {
-    for await (const chunk of child.stdout ?? []) yield chunk as Buffer;
+    if (child.stdout) yield* withPeriodicGc<Buffer>(child.stdout);
     const code = await ended;
     if (code !== 0 && code !== changedExitCode) {
       throw new ClusterError(

@@ -1,23 +1,18 @@
-import { randomUUID } from "node:crypto";
-import { closeSync, fstatSync } from "node:fs";
-import { lchown, link, lstat, mkdir, rename, rm, stat, symlink } from "node:fs/promises";
+import { linkSync, lstatSync, mkdirSync, type Stats, symlinkSync, unlinkSync } from "node:fs";
 import { posix } from "node:path";
-import type { Readable } from "node:stream";
-import { ClusterError, invalidArgument, unlessMissing } from "../../base/errors.ts";
-import { openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
+import { systemClock } from "../../base/clock.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { WrittenFileSystems } from "../../base/kernel/sync-file-system.ts";
 import { encodePath } from "../../base/tar/file-names.ts";
-import { readTar } from "../../base/tar/read-tar.ts";
+import { readTar, type TarEntry } from "../../base/tar/read-tar.ts";
 import type { TarHeader } from "../../base/tar/tar-header.ts";
+import { createFile, setMetadata } from "../../image/layers/blocking-files.ts";
 import { decompress } from "../../image/layers/decompress.ts";
-import {
-  applyMetadata,
-  linkTarget,
-  makeNodeEntry,
-  writeFileEntry,
-} from "../../image/layers/entry-files.ts";
+import { linkTarget, makeNodeEntry } from "../../image/layers/entry-files.ts";
 import { hostOwner, type Owner } from "../../runtime/userns/id-map.ts";
-import { openPath, type RootedPath } from "./container-path.ts";
+import { ArchiveFolders, removeFolder } from "./archive-folders.ts";
+import type { RootedPath } from "./container-path.ts";
+import { hostPathOf, type Place, StagedFiles } from "./staged-files.ts";
 
 export interface WriteArchiveOptions {
   /** Whether to refuse to replace a folder by a file, and a file by a folder. */
@@ -26,161 +21,164 @@ export interface WriteArchiveOptions {
   readonly owner?: Owner | undefined;
   /** Whether an entry gets the owner of what it replaces, or else of its folder. Existing folders keep their modes. */
   readonly inheritsOwners?: boolean;
-  /**
-   * Whether new files are written to a temporary name, fsynced and renamed. Existing files are always replaced that
-   * way.
-   */
+  /** Whether new files get their names only when they are on the disk. Existing files are always replaced that way. */
   readonly isAtomic?: boolean;
 }
+
+/** With more open folders, the staged files are committed and all folders are closed. */
+const openFoldersMax = 256;
+/** After this time without input, the staged files are committed. */
+const pauseMs = 500;
 
 /**
  * Unpacks a tar archive, which may be compressed, into a folder of a container. The parent folder of each entry is
  * resolved inside the container's root, so that symbolic links of a running program cannot lead to the host. Throws
  * NOT_FOUND when the folder does not exist, INVALID_ARGUMENT for a damaged archive, and PERMISSION_DENIED when the
- * container is read-only. When it resolves, all entries are on the disk.
+ * container is read-only. When it resolves, all entries are on the disk. The calls block, so the daemon runs this in an
+ * `ArchiveThread` or a child process.
  */
 export async function writeArchive(
-  { root, path, isReadOnly, users }: RootedPath,
-  source: Readable,
+  rooted: RootedPath,
+  source: AsyncIterable<Uint8Array>,
   options: WriteArchiveOptions,
 ): Promise<void> {
-  const { owner, inheritsOwners } = options;
-  if (isReadOnly) {
+  if (rooted.isReadOnly) {
     throw new ClusterError("PERMISSION_DENIED", "container rootfs is marked read-only");
   }
-  // Fail early unless the destination is an existing folder.
-  await withFolder(root, path, async () => {});
-  const written = new WrittenFileSystems();
   try {
-    for await (const { header, content } of readTar(decompress(source))) {
-      // Resolving against "/" keeps ".." from leaving the folder. "" is the folder itself.
-      const name = posix.resolve("/", header.name).slice(1);
-      if (name === "") continue;
-      const parent = posix.join(path, posix.dirname(name));
-      // `users` is set if the container's user ids are remapped.
-      const folderOwner = inheritsOwners ? "parent" : users && hostOwner(users);
-      await createFolders(root, path, posix.dirname(name), folderOwner);
-      Object.assign(header, owner);
-      if (users !== undefined) Object.assign(header, hostOwner(users, header));
-      await withFolder(root, parent, async (folder) => {
-        const target = `${folder}/${posix.basename(name)}`;
-        await written.add(folder);
-        await writeEntry(root, path, target, header, content, options);
-      });
-    }
-    await written.sync();
+    await new ArchiveWriter(rooted, options).write(decompress(source));
   } catch (error) {
     if (error instanceof ClusterError || (error instanceof Error && "syscall" in error))
       throw error;
     throw new ClusterError("INVALID_ARGUMENT", "the archive is damaged or not a tar file", {
       cause: error,
     });
-  } finally {
-    await written.close();
   }
 }
 
-async function writeEntry(
-  root: string,
-  base: string,
-  targetPath: string,
-  header: TarHeader,
-  content: AsyncIterable<Uint8Array>,
-  { noOverwriteDirNonDir, inheritsOwners, isAtomic }: WriteArchiveOptions,
-): Promise<void> {
-  const target = encodePath(targetPath);
-  const existing = await lstat(target).catch(unlessMissing);
-  const isFolder = header.type === "directory";
-  if (existing !== undefined && noOverwriteDirNonDir && existing.isDirectory() !== isFolder) {
-    const kind = (folder: boolean): string => (folder ? "directory" : "non-directory");
-    throw invalidArgument(
-      `cannot overwrite ${kind(existing.isDirectory())} with ${kind(isFolder)}: ${header.name}`,
-    );
+class ArchiveWriter {
+  readonly #to: RootedPath;
+  readonly #options: WriteArchiveOptions;
+  readonly #folders: ArchiveFolders;
+  readonly #written = new WrittenFileSystems();
+  readonly #staged = new StagedFiles(this.#written);
+
+  constructor(to: RootedPath, options: WriteArchiveOptions) {
+    this.#to = to;
+    this.#options = options;
+    this.#folders = new ArchiveFolders(to.root);
   }
-  if (inheritsOwners) {
-    if (isFolder && existing?.isDirectory()) return;
-    const { uid, gid } = existing ?? (await stat(posix.dirname(targetPath)));
-    Object.assign(header, { uid, gid });
-  }
-  if ((isAtomic || existing?.isFile()) && header.type === "file") {
-    const temporary = encodePath(`${posix.dirname(targetPath)}/.skep-${randomUUID()}`);
+
+  async write(archive: AsyncIterable<Uint8Array>): Promise<void> {
     try {
-      await writeFileEntry(temporary, header, content, { isSynced: true });
-      return await rename(temporary, target);
-    } catch (error) {
-      await rm(temporary, { force: true });
-      throw error;
+      // Fail early unless the destination is an existing folder.
+      this.#folders.open(this.#to.path);
+      for await (const entry of readTar(onPauses(archive, () => this.#staged.commit()))) {
+        await this.#writeEntry(entry);
+        if (!this.#staged.isFull && this.#folders.openCount < openFoldersMax) continue;
+        await this.#staged.commit();
+        this.#folders.close();
+      }
+      await this.#staged.commit();
+      await this.#written.sync();
+    } finally {
+      this.#staged.discard();
+      this.#folders.close();
+      await this.#written.close();
     }
   }
-  if (existing !== undefined && !(existing.isDirectory() && isFolder)) {
-    await rm(target, { recursive: true, force: true });
-  }
-  switch (header.type) {
-    case "file":
-      await writeFileEntry(target, header, content);
-      return;
-    case "directory":
-      if (existing?.isDirectory() !== true) await mkdir(target, { mode: 0o755 });
-      await applyMetadata(target, header);
-      return;
-    case "symlink":
-      await symlink(encodePath(linkTarget(header)), target);
-      await applyMetadata(target, header);
-      return;
-    case "link": {
-      const name = posix.join(base, posix.resolve("/", linkTarget(header)));
-      await withFolder(root, posix.dirname(name), (folder) =>
-        link(encodePath(`${folder}/${posix.basename(name)}`), target),
-      );
-      return;
+
+  async #writeEntry({ header, content }: TarEntry): Promise<void> {
+    const { owner, inheritsOwners, isAtomic } = this.#options;
+    const { users, mayBlock } = this.#to;
+    const path = this.#pathOf(header.name);
+    if (path === this.#to.path) return;
+    // `users` is set if the container's user ids are remapped.
+    const folderOwner = inheritsOwners ? "parent" : users && hostOwner(users);
+    const folder = this.#folders.ensure(posix.dirname(path), folderOwner);
+    const place = { folder, name: posix.basename(path) };
+    await this.#written.add(folder.hostPath, folder.device);
+    if (this.#staged.find(place)) await this.#staged.commit();
+    const target = hostPathOf(place);
+    const existing = lstatSync(target, { throwIfNoEntry: false });
+    if (existing && this.#options.noOverwriteDirNonDir) checkSameKind(existing, header);
+    const keepsFolder = header.type === "directory" && existing?.isDirectory();
+    if (keepsFolder && inheritsOwners) return;
+    Object.assign(header, owner);
+    if (users !== undefined) Object.assign(header, hostOwner(users, header));
+    if (inheritsOwners) {
+      const { uid, gid } = existing ?? folder.owner;
+      Object.assign(header, { uid, gid });
     }
-    case "character-device":
-    case "block-device":
-    case "fifo":
-      makeNodeEntry(target, header.type, header);
-      await applyMetadata(target, header);
-      return;
-    default:
-      throw invalidArgument(`entry "${header.name}" is of an unknown type`);
+    if (keepsFolder) return setMetadata(target, header);
+    if (header.type === "link") return await this.#writeLink(place, header, existing);
+    if (header.type === "file" && (isAtomic || existing?.isFile())) {
+      // A network file system may ignore syncfs(2).
+      const sync = mayBlock ? "now" : "later";
+      const create = (temporary: Buffer) => createFile(temporary, header, content, sync);
+      return await this.#staged.add(place, header.size, create);
+    }
+    if (existing) await this.#remove(target, existing);
+    if (header.type === "file") await createFile(target, header, content, "later");
+    else createOther(target, header);
+  }
+
+  async #writeLink(place: Place, header: TarHeader, existing: Stats | undefined): Promise<void> {
+    const path = this.#pathOf(linkTarget(header));
+    const source = { folder: this.#folders.open(posix.dirname(path)), name: posix.basename(path) };
+    const staged = this.#staged.find(source);
+    // The link to a staged file must not get its name before that file is on the disk either.
+    if (staged && !existing?.isDirectory())
+      return await this.#staged.add(place, 0, (temporary) => linkSync(staged, temporary));
+    if (existing) await this.#remove(hostPathOf(place), existing);
+    linkSync(hostPathOf(source), hostPathOf(place));
+  }
+
+  async #remove(target: Buffer, existing: Stats): Promise<void> {
+    if (existing.isDirectory()) {
+      await this.#staged.commit(); // It may contain staged files.
+      removeFolder(target);
+    } else unlinkSync(target);
+    if (!existing.isFile()) this.#folders.forgetPaths();
+  }
+
+  // Resolving against "/" keeps ".." from leaving the destination.
+  #pathOf(name: string): string {
+    return posix.resolve(this.#to.path, `.${posix.resolve("/", name)}`);
   }
 }
 
-async function createFolders(
-  root: string,
-  base: string,
-  relative: string,
-  owner: Owner | "parent" | undefined,
-): Promise<void> {
-  if (relative === ".") return;
-  const parent = posix.dirname(relative);
-  const path = posix.join(base, relative);
-  const fd = openInRoot(root, encodePath(path), openPathOnly);
-  if (fd !== undefined) {
-    closeSync(fd);
-    return;
-  }
-  await createFolders(root, base, parent, owner);
-  await withFolder(root, posix.join(base, parent), async (folder) => {
-    const created = encodePath(`${folder}/${posix.basename(relative)}`);
-    await mkdir(created, { mode: 0o755 });
-    const ids = owner === "parent" ? await stat(folder) : owner;
-    if (ids !== undefined) await lchown(created, ids.uid, ids.gid);
-  });
+function checkSameKind(existing: Stats, { type, name }: TarHeader): void {
+  const kind = (isFolder: boolean): string => (isFolder ? "directory" : "non-directory");
+  const [before, after] = [kind(existing.isDirectory()), kind(type === "directory")];
+  if (before !== after) throw invalidArgument(`cannot overwrite ${before} with ${after}: ${name}`);
 }
 
-// Opens a folder and calls `use` with its /proc/self/fd path, so that the container cannot swap the folder in a race.
-async function withFolder(
-  root: string,
-  path: string,
-  use: (folder: string) => Promise<unknown>,
-): Promise<void> {
-  const fd = openPath(root, encodePath(path), 0, path);
-  try {
-    if (!fstatSync(fd).isDirectory()) {
-      throw invalidArgument("extraction point is not a directory");
-    }
-    await use(`/proc/self/fd/${fd}`);
-  } finally {
-    closeSync(fd);
+/** Creates an entry that is neither a file nor a hard link. */
+function createOther(target: Buffer, header: TarHeader): void {
+  const { type } = header;
+  if (type === "directory") mkdirSync(target, { mode: 0o755 });
+  else if (type === "symlink") symlinkSync(encodePath(linkTarget(header)), target);
+  else if (type === "character-device" || type === "block-device" || type === "fifo")
+    makeNodeEntry(target, type, header);
+  else throw invalidArgument(`entry "${header.name}" is of an unknown type`);
+  setMetadata(target, header);
+}
+
+/** Passes the chunks through, and awaits `onPause` whenever the next one is late. */
+async function* onPauses(
+  source: AsyncIterable<Uint8Array>,
+  onPause: () => Promise<void>,
+): AsyncGenerator<Uint8Array> {
+  const chunks = source[Symbol.asyncIterator]();
+  for (;;) {
+    const next = chunks.next();
+    const paused = Promise.withResolvers<"pause">();
+    const timer = systemClock.setTimer(pauseMs, () => paused.resolve("pause"));
+    const first = await Promise.race([next, paused.promise]).finally(timer.cancel);
+    if (first === "pause") await onPause();
+    const { done, value } = await next;
+    if (done === true) return;
+    yield value;
   }
 }

@@ -3,7 +3,8 @@ import { resolveUser } from "../../runtime/container/create-container.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import { folderSize } from "../volumes/folder-size.ts";
 import { readArchive } from "./archive-read.ts";
-import { type WriteArchiveOptions, writeArchive } from "./archive-write.ts";
+import { ArchiveThread } from "./archive-thread.ts";
+import type { WriteArchiveOptions } from "./archive-write.ts";
 import { type ChangedPath, listChanges } from "./changes.ts";
 import { type PathStat, rootedPath, statRooted } from "./container-path.ts";
 import { RemoteFiles } from "./remote-files.ts";
@@ -13,6 +14,7 @@ export class ContainerFiles {
   readonly #runtime: ContainerRuntime;
   /** Handles paths that may block on a network file system, in a child process. */
   readonly #remote = new RemoteFiles();
+  readonly #thread = new ArchiveThread();
 
   constructor(runtime: ContainerRuntime) {
     this.#runtime = runtime;
@@ -61,7 +63,7 @@ export class ContainerFiles {
       owner: resolvedUser && { uid: resolvedUser.uid, gid: resolvedUser.gid },
     };
     if (rooted.mayBlock) await this.#remote.write(rooted, archive, options, signal);
-    else await writeArchive(rooted, archive, options);
+    else await this.#thread.write(rooted, archive, options);
   }
 
   /** Lists the paths that differ from the image, for `docker diff`. */

@@ -17,6 +17,7 @@ const packageTimeoutMs = 250_000;
 const packageSources = [
   ...["dist/skep/skep.cjs", "dist/skep/skepd.cjs", "package.json", "package-lock.json"],
   ...["dist/skep/layer-thread-main.cjs", "scripts/bundle-package.mjs", "packaging/skepd.service"],
+  "dist/skep/archive-thread-main.cjs",
   "dist/skep/file-thread-main.cjs",
   "dist/skep/manifest-thread-main.cjs",
   "dist/skep/resolver-main.cjs",

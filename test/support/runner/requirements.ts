@@ -49,6 +49,7 @@ export const requirements: Readonly<Record<string, readonly string[]>> = {
     "unit/platform/wiring/worker/durability",
     "unit/runtime/log-reader",
     "unit/runtime/record-exit",
+    "unit/worker/containers/archive-write",
     "unit/worker/containers/file-listings",
     "unit/platform/backups/worker/compare-folders",
     "unit/platform/backups/worker/upload",

@@ -10,6 +10,7 @@ import { containerIdOf } from "../../../model/task-name.ts";
 import type { ChannelPool } from "../../../rpc/channel-pool.ts";
 import type { ContainerRuntime } from "../../../runtime/container-runtime.ts";
 import type { ExecSession } from "../../../runtime/exec/exec.ts";
+import { ArchiveThread } from "../../../worker/containers/archive-thread.ts";
 import type { Volumes } from "../../../worker/volumes/volumes.ts";
 import type { WorkerPart } from "../../../worker/worker-platform.ts";
 import { type DebugDeps, debugSession } from "./debug-session.ts";
@@ -37,6 +38,7 @@ type Send = (output: ExecOutputInput) => Promise<void>;
 export class ExecRunner implements WorkerPart {
   readonly #deps: ExecRunnerDeps;
   readonly #running = new Map<string, AbortController>();
+  readonly #thread = new ArchiveThread();
   #leader = "";
 
   constructor(deps: ExecRunnerDeps) {
@@ -118,7 +120,7 @@ export class ExecRunner implements WorkerPart {
       const { volume, copyId, action } = volumeFiles;
       log.info({ volume, copyId, action }, "a manager accesses the files of a volume");
       return pipedSession((pipes) =>
-        serveVolumeFiles(volumes, containerIdOf(execId), volumeFiles, pipes),
+        serveVolumeFiles({ volumes, thread: this.#thread }, containerIdOf(execId), volumeFiles, pipes),
       );
     }
     if (debug) {

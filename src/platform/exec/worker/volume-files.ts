@@ -5,17 +5,32 @@ import { ClusterError, isClusterError } from "../../../base/errors.ts";
 import { type FileStep, runInSubprocess } from "../../../base/user-paths/file-step.ts";
 import type { VolumeFilesRequest } from "../../../gen/skep/VolumeFilesRequest.ts";
 import { readArchive } from "../../../worker/containers/archive-read.ts";
-import { writeArchive } from "../../../worker/containers/archive-write.ts";
-import { withOpened } from "../../../worker/containers/container-path.ts";
+import type { ArchiveThread } from "../../../worker/containers/archive-thread.ts";
+import {
+  type WriteArchiveOptions,
+  writeArchive,
+} from "../../../worker/containers/archive-write.ts";
+import { type RootedPath, withOpened } from "../../../worker/containers/container-path.ts";
 import { claimAdopted } from "../../../worker/volumes/copies/adoption-mark.ts";
 import { whileUnsealed } from "../../../worker/volumes/copies/while-unsealed.ts";
 import type { Volumes } from "../../../worker/volumes/volumes.ts";
 import { isWriteAction } from "../model/task-exec.ts";
 import type { Pipes } from "./piped-session.ts";
 
+export interface VolumeFilesDeps {
+  readonly volumes: Pick<Volumes, "copies" | "prepare" | "release">;
+  readonly thread: ArchiveThread;
+}
+
+interface Access {
+  readonly root: string;
+  readonly path: string;
+  readonly action: string;
+}
+
 /** Reads or writes files of a volume on this node. It needs no container. `id` is unique for the request. */
 export async function serveVolumeFiles(
-  volumes: Pick<Volumes, "copies" | "prepare" | "release">,
+  { volumes, thread }: VolumeFilesDeps,
   id: string,
   { volume: name, copyId, chosenCopy, action, path }: VolumeFilesRequest,
   { input, output, signal }: Pipes,
@@ -42,7 +57,7 @@ export async function serveVolumeFiles(
     // External storage such as NFS can hang, so access it from a separate process.
     const chunks = copy.storage
       ? runInSubprocess(volumeFilesStep, { root, path, action }, { signal, input })
-      : await volumeFilesStep.run({ root, path, action }, input);
+      : await access({ root, path, action }, (to, options) => thread.write(to, input, options));
     await pipeline(chunks, output, { end: false, signal });
   };
   try {
@@ -60,27 +75,34 @@ export async function serveVolumeFiles(
   }
 }
 
-/** Symlinks are resolved with the volume as the root, so they cannot escape it. */
-export const volumeFilesStep: FileStep<{ root: string; path: string; action: string }> = {
+/** Accesses a volume on external storage. */
+export const volumeFilesStep: FileStep<Access> = {
   name: "volume-files",
-  async run({ root, path, action }, input) {
-    const rooted = { root, path: posix.resolve("/", path), isReadOnly: false };
-    if (action === "read") return readArchive(rooted, path, new AbortController().signal);
-    if (action === "stat") {
-      const found = await withOpened(rooted, 0, async (_, stat) => stat).catch((error: unknown) => {
-        if (!isClusterError(error, "NOT_FOUND")) throw error;
-      });
-      const json = found ? { IsFolder: found.isDirectory(), Size: found.size } : null;
-      return [Buffer.from(JSON.stringify(json))];
-    }
-    await writeArchive(rooted, input, {
-      noOverwriteDirNonDir: true,
-      isAtomic: true,
-      inheritsOwners: action === "write",
-    });
-    return [];
-  },
+  run: (request, input) =>
+    access(request, (to, options) => writeArchive({ ...to, mayBlock: true }, input, options)),
 };
+
+// Symlinks are resolved with the volume as the root, so they cannot escape it.
+async function access(
+  { root, path, action }: Access,
+  writeInput: (to: RootedPath, options: WriteArchiveOptions) => Promise<void>,
+): Promise<Iterable<Uint8Array> | AsyncIterable<Uint8Array>> {
+  const rooted = { root, path: posix.resolve("/", path), isReadOnly: false };
+  if (action === "read") return readArchive(rooted, path, new AbortController().signal);
+  if (action === "stat") {
+    const found = await withOpened(rooted, 0, async (_, stat) => stat).catch((error: unknown) => {
+      if (!isClusterError(error, "NOT_FOUND")) throw error;
+    });
+    const json = found ? { IsFolder: found.isDirectory(), Size: found.size } : null;
+    return [Buffer.from(JSON.stringify(json))];
+  }
+  await writeInput(rooted, {
+    noOverwriteDirNonDir: true,
+    isAtomic: true,
+    inheritsOwners: action === "write",
+  });
+  return [];
+}
 
 async function mount(volumes: Pick<Volumes, "prepare">, id: string, name: string): Promise<string> {
   const volume = { noCopy: true, labels: {}, driver: "", driverOptions: {}, subpath: "" };

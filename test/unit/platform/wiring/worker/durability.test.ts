@@ -143,6 +143,25 @@ durableChanges("files that are put into a volume or container", {
     read: (root) => readFiles(root)["a"],
     states: ["old", "new"],
   },
+  "get their names in a volume only when they are whole": {
+    change(root) {
+      const archive = tar.pack();
+      archive.entry({ name: "folder/a", ...owner }, "new");
+      archive.entry({ name: "b", type: "link", linkname: "folder/a" });
+      archive.finalize();
+      const options = { noOverwriteDirNonDir: true, isAtomic: true };
+      return writeArchive({ root, path: "/", isReadOnly: false }, Readable.from(archive), options);
+    },
+    read: (root) => [readFiles(root)["folder/a"], readFiles(root)["b"]],
+    states: [
+      [undefined, undefined],
+      ["new", "new"],
+    ],
+    between: [
+      ["new", undefined],
+      [undefined, "new"],
+    ],
+  },
   "leave a build's cache mount marked until they are synced": {
     async change(folder) {
       const finish = await markUnsynced(folder);
