@@ -128,6 +128,7 @@ export async function startDaemon(
       runDiskCommand: (command) => backend.node.runDiskCommand(command),
       hostFindings: () => hostFindings(() => backend.node.examineHost(), clock),
       serveBuild: (build, pipes) => backend.node.buildSessions.serveForwarded(build, pipes),
+      takeCaller: (key) => swarm.member()?.manager()?.platform?.callers.take(key),
     };
   const { worker } = platform;
   const common = { config, host, events, clock, random, log };

@@ -1,3 +1,4 @@
+import type { Duplex } from "node:stream";
 import {
   type CallOptions,
   Metadata,
@@ -122,6 +123,11 @@ export class ChannelPool {
   /** Opens a link, a lightweight message channel over TLS without gRPC. `protocol` is its ALPN name. */
   link(address: string, protocol: string, events: LinkEvents): Link {
     return this.#connections.link(address, protocol, events);
+  }
+
+  /** Opens a raw TLS connection, which the caller must close. `protocol` is its ALPN name. */
+  dial(address: string, protocol: string): Duplex {
+    return this.#connections.dial(address, protocol).setNoDelay();
   }
 
   /** Finds out whether the manager's release may run beside this one. Never rejects. */

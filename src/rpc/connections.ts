@@ -144,13 +144,17 @@ export class Connections {
     return link;
   }
 
-  async probeRelease(address: string, signal: AbortSignal): Promise<ReleaseVerdict> {
+  /** Opens a TLS connection of its own to a manager. `protocol` is its ALPN name. */
+  dial(address: string, protocol: string | readonly string[]): TLSSocket {
     const { detours, identity, route } = this.#deps;
     const relay = detours?.relayTo(address);
     const path = { manager: relay ? address : (route?.(address) ?? address), relay };
-    const dial = () => dialManager(path, probeProtocols, identity.current());
-    const verdict = await probeRelease(dial, signal);
-    if (verdict === "unknown") detours?.suspect(address);
+    return dialManager(path, protocol, identity.current());
+  }
+
+  async probeRelease(address: string, signal: AbortSignal): Promise<ReleaseVerdict> {
+    const verdict = await probeRelease(() => this.dial(address, probeProtocols), signal);
+    if (verdict === "unknown") this.#deps.detours?.suspect(address);
     return verdict;
   }
 

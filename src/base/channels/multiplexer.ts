@@ -22,6 +22,9 @@ export class Multiplexer {
   readonly #channels = new Map<number, Channel>();
   #lastId = 0;
   #unread = emptyBuffer;
+  /** What follows `#unread`. It is joined only when `#missingBytes` more have completed the frame. */
+  readonly #pieces: Buffer[] = [];
+  #missingBytes = 0;
   #failure: Error | undefined;
 
   constructor(output: Writable, events: MultiplexerEvents) {
@@ -48,14 +51,19 @@ export class Multiplexer {
 
   /** Handles bytes from the peer. A protocol violation destroys the connection. */
   receive(chunk: Buffer): void {
-    this.#unread = this.#unread.length === 0 ? chunk : Buffer.concat([this.#unread, chunk]);
+    this.#pieces.push(chunk);
+    this.#missingBytes -= chunk.length;
+    if (this.#missingBytes > 0) return;
+    const pieces = this.#pieces.splice(0);
+    this.#unread = this.#unread.length === 0 ? chunk : Buffer.concat([this.#unread, ...pieces]);
     while (this.#unread.length >= headerBytes && !this.#output.destroyed) {
       const frame = this.#unread;
       const kind = frame.readUInt8(0);
       const id = frame.readUInt32BE(1);
       const end = headerBytes + frame.readUInt32BE(5);
       const isWithinLimit = end <= headerBytes + frameBytesMax;
-      if (isWithinLimit && frame.length < end) return; // Wait for the rest of the frame.
+      this.#missingBytes = isWithinLimit ? end - frame.length : 0;
+      if (this.#missingBytes > 0) return;
       this.#unread = frame.subarray(end);
       const content = frame.subarray(headerBytes, end);
       if (!isWithinLimit || !this.#handleFrame(id, kind, content))

@@ -12,6 +12,7 @@ import type { ManagerMachine } from "../../platform/backups/manager/auto-restore
 import { HealthLoop } from "../../platform/backups/manager/checks/health-loop.ts";
 import { RepositoryLoop } from "../../platform/backups/manager/repository/repository-loop.ts";
 import { Restic } from "../../platform/backups/restic/restic.ts";
+import { callerProtocol } from "../../platform/exec/model/caller.ts";
 import { catalogHandlers, catalogRoles } from "../../platform/images/manager/catalog-server.ts";
 import {
   type ImageSourceDeps,
@@ -167,6 +168,11 @@ export async function startManagerHost(
             historyFolder: options.historyFolder,
           })),
     );
+    const callers = manager.platform?.callers;
+    if (callers)
+      server.addSockets(callerProtocol, "worker", (_, socket) =>
+        callers.serve(socket.setNoDelay()),
+      );
     closing.push(closeRevokedStreams(manager, server));
     checkLogMatchesCluster(manager.store.view(), options.state);
     const follower = new UnlockKeyFollower({ ...deps, store: manager.store });

@@ -210,6 +210,7 @@ describe("the day's work in a project's folder", function () {
     assert.match(await sh("tar -c in/big | head -c 99999 | skep volume cp - data:/", 1), /damaged/);
     await sh(`skep service exec db ln -s ${shop.folder} /data/host`);
     assert.match(await sh("skep volume cp data:/host/compose.yaml x", 1), /does not exist/);
+    assert.match(await sh("skep volume cp in/none data:/host/new/x", 1), /is a symbolic link to/);
     await sh("skep volume cp data:/in again; diff -r --no-dereference in again");
   });
 

@@ -1,16 +1,19 @@
 import { once } from "node:events";
 import { PassThrough, type Readable } from "node:stream";
 import { detachAdvice } from "../../../api/syntax/detach-advice.ts";
-import { ClusterError, errorMessage, failedPrecondition } from "../../../base/errors.ts";
+import { errorMessage, failedPrecondition } from "../../../base/errors.ts";
 import type { ExecCommandInput } from "../../../gen/skep/ExecCommand.ts";
 import type { ExecInputInput } from "../../../gen/skep/ExecInput.ts";
 import type { ExecOutput } from "../../../gen/skep/ExecOutput.ts";
 import { notLeader } from "../../../manager/common/not-leader.ts";
 import type { ChannelPool } from "../../../rpc/channel-pool.ts";
+import type { Caller } from "../model/caller.ts";
+import { lostConnection } from "../model/caller-channels.ts";
 import { lostExitCode } from "../model/task-exec.ts";
+import type { WaitingCallers } from "./waiting-callers.ts";
 
 /** A command for a task. Without `stdin` it has no input. */
-export type TaskCommand = Omit<ExecCommandInput, "openStdin"> & {
+export type TaskCommand = Omit<ExecCommandInput, "openStdin" | "callerKey" | "callerAddress"> & {
   readonly stdin?: Readable | undefined;
   /** Kills the command, or cancels it if it has not started yet. */
   readonly signal?: AbortSignal;
@@ -30,34 +33,48 @@ export interface RemoteProcess {
   close(): void;
 }
 
+export interface ExecClientDeps {
+  readonly channels: Pick<ChannelPool, "serverStream" | "upload">;
+  readonly callers: Pick<WaitingCallers, "offer" | "take">;
+  /** Where other nodes reach this manager. */
+  readonly ownAddress: string | undefined;
+}
+
 /** Runs a command in a task through the leader, which may be this manager. Resolves when it has started. */
 export async function execInTask(
   { stdin, signal: callerSignal, ...command }: TaskCommand,
   leader: string | undefined,
-  channels: Pick<ChannelPool, "serverStream" | "upload">,
+  { channels, callers, ownAddress = "" }: ExecClientDeps,
 ): Promise<RemoteProcess> {
   if (leader === undefined) throw notLeader(undefined);
   const closed = new AbortController();
   const { signal } = closed;
   callerSignal?.throwIfAborted();
   callerSignal?.addEventListener("abort", () => closed.abort(), { once: true, signal });
-  const request = { ...command, openStdin: stdin !== undefined };
+  const streams = { stdout: new PassThrough(), stderr: new PassThrough() };
+  const write: Caller["write"] = async (name, chunk) => {
+    signal.throwIfAborted();
+    if (!streams[name].write(chunk)) await once(streams[name], "drain", { signal });
+  };
+  const callerKey = callers.offer({ stdin, write });
+  const isSmall = command.tty || command.volumeFiles?.action === "stat";
+  const callerAddress = isSmall ? "" : ownAddress;
+  const request = { ...command, openStdin: stdin !== undefined, callerKey, callerAddress };
   const outputs = channels.serverStream(leader, "TaskExec", "Run", request, { signal });
-  const { value: first } = await outputs.next();
-  if (!first) throw lostConnection();
-  if (first.error !== "") {
-    await outputs.return();
-    throw failedPrecondition(first.error);
-  }
+  const first = await startOf(outputs)
+    .catch((error: unknown) => {
+      closed.abort(); // The node may have taken the streams, and be waiting to write.
+      throw error;
+    })
+    .finally(() => callers.take(callerKey));
   const upload = channels.upload(leader, "TaskExec", "SendInput", {
     signal,
   });
   // Ignore write errors: they only occur once the command has ended, and the output stream reports the reason.
   const send = (input: ExecInputInput) =>
     upload.write({ ...input, execId: first.execId }).catch(() => {});
-  if (stdin !== undefined) copyInput(stdin, send).catch(() => {});
-  const streams = { stdout: new PassThrough(), stderr: new PassThrough() };
-  const exited = copyOutput(outputs, streams, signal)
+  if (stdin !== undefined && !first.isDirect) copyInput(stdin, send).catch(() => {});
+  const exited = copyOutput(outputs, write)
     .catch((error: unknown) => {
       const advice = command.oneOff ? detachAdvice : "";
       const text = `\r\nThe command was ended: ${errorMessage(error)}${advice}\r\n`;
@@ -79,6 +96,14 @@ export async function execInTask(
   };
 }
 
+async function startOf(outputs: AsyncIterator<ExecOutput, void>): Promise<ExecOutput> {
+  const { value: first } = await outputs.next();
+  if (!first) throw lostConnection();
+  if (first.error === "") return first;
+  await outputs.return?.();
+  throw failedPrecondition(first.error);
+}
+
 async function copyInput(
   chunks: AsyncIterable<Buffer>,
   send: (input: ExecInputInput) => Promise<void>,
@@ -90,20 +115,13 @@ async function copyInput(
 /** Resolves with the exit code. */
 async function copyOutput(
   outputs: AsyncIterable<ExecOutput>,
-  streams: Readonly<Record<"stdout" | "stderr", PassThrough>>,
-  signal: AbortSignal,
+  write: Caller["write"],
 ): Promise<number> {
   for await (const output of outputs) {
     for (const name of ["stdout", "stderr"] as const) {
-      if (output[name].length === 0) continue;
-      const hasBufferSpace = streams[name].write(output[name]);
-      if (!hasBufferSpace) await once(streams[name], "drain", { signal });
+      if (output[name].length > 0) await write(name, output[name]);
     }
     if (typeof output.exitCode === "number") return output.exitCode;
   }
   throw lostConnection();
-}
-
-function lostConnection(): ClusterError {
-  return new ClusterError("UNAVAILABLE", "the connection to its node was lost");
 }

@@ -1,9 +1,6 @@
-import { untilAborted } from "../../../base/async/deadline.ts";
 import { errorMessage } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { ExecCommand } from "../../../gen/skep/ExecCommand.ts";
-import type { ExecInput } from "../../../gen/skep/ExecInput.ts";
-import type { ExecOutputInput } from "../../../gen/skep/ExecOutput.ts";
 import type { SentBuild } from "../../../gen/skep/SentBuild.ts";
 import type { SessionMessage } from "../../../gen/skep/SessionMessage.ts";
 import { containerIdOf } from "../../../model/task-name.ts";
@@ -16,20 +13,17 @@ import type { WorkerPart } from "../../../worker/worker-platform.ts";
 import { type DebugDeps, debugSession } from "./debug-session.ts";
 import { forwardPort } from "./forward-port.ts";
 import { type Pipes, pipedSession } from "./piped-session.ts";
+import { type ReachCallerDeps, reachCaller } from "./reach-caller.ts";
+import { copyInput, copyOutput, copyStdin, type Send } from "./session-streams.ts";
 import { serveVolumeFiles } from "./volume-files.ts";
 
-/** Keeps each message below the size that managers accept from workers. */
-const chunkBytesMax = 32 * 1024;
-
-export interface ExecRunnerDeps extends DebugDeps {
-  readonly channels: Pick<ChannelPool, "serverStream" | "upload">;
+export interface ExecRunnerDeps extends DebugDeps, ReachCallerDeps {
+  readonly channels: Pick<ChannelPool, "serverStream" | "upload"> & ReachCallerDeps["channels"];
   readonly runtime: Pick<ContainerRuntime, "exec" | "info"> & DebugDeps["runtime"];
   readonly volumes: Volumes;
   readonly serveBuild: (build: SentBuild, pipes: Pipes) => Promise<void>;
   readonly log: Logger;
 }
-
-type Send = (output: ExecOutputInput) => Promise<void>;
 
 /**
  * Runs the commands that managers start on this node: exec and debug sessions, port forwards, builds and volume file
@@ -79,6 +73,7 @@ export class ExecRunner implements WorkerPart {
     const inputs = channels.serverStream(leader, "TaskExec", "Take", { execId }, { signal });
     const command = (await inputs.next()).value?.command;
     if (!command) return;
+    const reached = reachCaller(command, this.#deps, signal);
     const upload = channels.upload(leader, "TaskExec", "SendOutput", {
       signal,
     });
@@ -89,7 +84,11 @@ export class ExecRunner implements WorkerPart {
     try {
       if (session) {
         copyInput(inputs, session, signal).catch(() => {}); // If the connection fails, the upload reports that too.
-        await Promise.race([copyOutput(session, send), upload.response]);
+        const caller = await reached;
+        if (caller?.stdin) copyStdin(caller.stdin, session, signal).catch(() => {});
+        // Without an exit code, the caller learns that the connection was lost.
+        const ends = [upload.response, ...(caller ? [caller.lost] : [])];
+        await Promise.race([copyOutput(session, send, caller), ...ends]);
       }
       upload.end();
       await upload.response;
@@ -108,6 +107,8 @@ export class ExecRunner implements WorkerPart {
       volumeFiles,
       build,
       debug,
+      callerKey: _key,
+      callerAddress: _address,
       ...spec
     } = command;
     const { runtime, volumes, log } = this.#deps;
@@ -120,7 +121,12 @@ export class ExecRunner implements WorkerPart {
       const { volume, copyId, action } = volumeFiles;
       log.info({ volume, copyId, action }, "a manager accesses the files of a volume");
       return pipedSession((pipes) =>
-        serveVolumeFiles({ volumes, thread: this.#thread }, containerIdOf(execId), volumeFiles, pipes),
+        serveVolumeFiles(
+          { volumes, thread: this.#thread },
+          containerIdOf(execId),
+          volumeFiles,
+          pipes,
+        ),
       );
     }
     if (debug) {
@@ -141,34 +147,4 @@ export class ExecRunner implements WorkerPart {
       ...(consoleSize === null ? {} : { consoleSize }),
     });
   }
-}
-
-async function copyInput(
-  inputs: AsyncIterable<ExecInput>,
-  session: ExecSession,
-  signal: AbortSignal,
-): Promise<void> {
-  for await (const { stdin, closeStdin, resize, interrupt } of inputs) {
-    if (resize !== null) session.resize(resize.height, resize.width);
-    if (interrupt) await session.kill("SIGINT");
-    if (stdin.length > 0)
-      await untilAborted(new Promise((written) => session.stdin.write(stdin, written)), signal);
-    if (closeStdin) session.stdin.end();
-  }
-}
-
-async function copyOutput(session: ExecSession, send: Send): Promise<void> {
-  // Drain the output even if the caller is gone, because runc cannot exit until it is read.
-  const trySend: Send = (output) => send(output).catch(() => {});
-  const copy = async (name: "stdout" | "stderr"): Promise<void> => {
-    const chunks: AsyncIterable<Buffer> = session[name];
-    for await (const chunk of chunks) {
-      for (let at = 0; at < chunk.length; at += chunkBytesMax) {
-        await trySend({ [name]: chunk.subarray(at, at + chunkBytesMax) });
-      }
-    }
-  };
-  await trySend({ pid: await session.pid() });
-  await Promise.all([copy("stdout"), copy("stderr")]);
-  await trySend({ exitCode: await session.wait() });
 }

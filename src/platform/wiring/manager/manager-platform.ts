@@ -19,6 +19,7 @@ import {
   type TaskCommand,
 } from "../../exec/manager/exec-client.ts";
 import { taskExecHandlers, taskExecRoles } from "../../exec/manager/exec-server.ts";
+import { WaitingCallers } from "../../exec/manager/waiting-callers.ts";
 import { DelegatedLogins } from "../../images/manager/delegated-logins.ts";
 import type { Prefetch } from "../../images/manager/prefetch/plan-prefetches.ts";
 import {
@@ -57,6 +58,7 @@ export class ManagerPlatform implements ManagerAdditions {
   readonly journal: Journal;
   readonly delegatedLogins: DelegatedLogins;
   readonly controlMethods: ControlMethods;
+  readonly callers: WaitingCallers;
   readonly #deps: ManagerPlatformDeps;
   readonly #history: HistoryStore;
   readonly #leases: LeaseServer;
@@ -73,6 +75,7 @@ export class ManagerPlatform implements ManagerAdditions {
       now: () => clock.now() - clockAheadMs(store.view(), nodeId),
     });
     this.journal = new Journal({ ...deps, tables: this.#history });
+    this.callers = new WaitingCallers(deps);
     this.delegatedLogins = new DelegatedLogins(deps);
     this.#downtime =
       deps.machine &&
@@ -165,7 +168,9 @@ export class ManagerPlatform implements ManagerAdditions {
 
   /** Runs a command in a task on any node. */
   async exec(command: TaskCommand): Promise<RemoteProcess> {
-    return await execInTask(command, this.#deps.leaderAddress(), this.#deps.channels);
+    const { leaderAddress, channels } = this.#deps;
+    const deps = { channels, callers: this.callers, ownAddress: this.#self()?.address };
+    return await execInTask(command, leaderAddress(), deps);
   }
 
   /** The live metrics reported by nodes. Only available on the leader. */

@@ -32,7 +32,7 @@ import { volumesPart } from "./volume-parts.ts";
 export interface NodePlatformDeps
   extends Pick<ImageSharingDeps, "identity" | "addresses" | "alsoServe">,
     Pick<NodeMeterDeps, "dataFolders" | "ignoredStrains">,
-    Pick<ExecRunnerDeps, "serveBuild"> {
+    Pick<ExecRunnerDeps, "serveBuild" | "takeCaller"> {
   /** The HTTP proxies used to reach the backup repository. */
   readonly proxies: Proxies | undefined;
   /** Holds the sockets of the node's SSH connections to that repository. */
