@@ -9,12 +9,11 @@ export async function readTaskFetches(
   { client }: OperationSession,
   serviceIds: ReadonlySet<string>,
 ): Promise<ImageFetchJson[]> {
-  if (serviceIds.size === 0) return [];
+  const service = [...serviceIds].filter(Boolean);
+  if (service.length === 0) return [];
   try {
-    const filters = encodeFilters({ "desired-state": ["running", "ready"] });
-    const pulling = (await client.tasks.list({ filters })).filter(
-      (task) => serviceIds.has(task.ServiceID ?? "") && pullNoteOf(task),
-    );
+    const filters = encodeFilters({ service, "desired-state": ["running", "ready"] });
+    const pulling = (await client.tasks.list({ filters })).filter(pullNoteOf);
     if (pulling.length === 0) return [];
     const [services, nodes] = await Promise.all([client.services.list(), client.nodes.list()]);
     const fetches = pulling.map((task) => ({
