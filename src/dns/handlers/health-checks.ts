@@ -14,7 +14,10 @@ const unusedMaxMs = 600_000;
 interface Check {
   /** Absent after an error, until the next probe. */
   channel?: Channel | undefined;
-  readonly startMs: number;
+  /** When the server's silence began, moved forward by the stalls of this process. */
+  startMs: number;
+  /** When the next probe is due. */
+  dueMs: number;
   usedMs: number;
   timer?: Timer;
 }
@@ -40,7 +43,7 @@ export class HealthChecks {
   start(server: string): void {
     if (this.#isClosed || this.#checks.has(server)) return;
     const nowMs = this.#clock.monotonic();
-    const check: Check = { startMs: nowMs, usedMs: nowMs };
+    const check: Check = { startMs: nowMs, dueMs: nowMs, usedMs: nowMs };
     this.#checks.set(server, check);
     this.#probe(server, check);
   }
@@ -55,7 +58,9 @@ export class HealthChecks {
   /** Whether the server has responded to nothing since it was first probed, at least `timeoutMs` ago. */
   isDown(server: string, timeoutMs: number): boolean {
     const check = this.#checks.get(server);
-    return check !== undefined && this.#clock.monotonic() - check.startMs >= timeoutMs;
+    if (check === undefined) return false;
+    // If the next probe is overdue, this process has stalled, and a response may be waiting to be read.
+    return Math.min(this.#clock.monotonic(), check.dueMs) - check.startMs >= timeoutMs;
   }
 
   /**
@@ -88,7 +93,11 @@ export class HealthChecks {
 
   #schedule(server: string, check: Check, delayMs: number): void {
     check.timer?.cancel();
-    check.timer = this.#clock.setTimer(delayMs, () => this.#probe(server, check));
+    check.dueMs = this.#clock.monotonic() + delayMs;
+    check.timer = this.#clock.setTimer(delayMs, () => {
+      check.startMs += Math.max(0, this.#clock.monotonic() - check.dueMs);
+      this.#probe(server, check);
+    });
   }
 
   #channelOf(server: string, check: Check): Channel {

@@ -1,12 +1,15 @@
 import assert from "node:assert/strict";
 import dns2 from "dns2";
 import { must } from "../../../src/base/assert.ts";
+import type { Clock } from "../../../src/base/clock.ts";
 import { Forwarder } from "../../../src/dns/handlers/forward.ts";
 import { extendsWait, forwardSettings } from "../../../src/dns/handlers/forward-settings.ts";
+import { HealthChecks } from "../../../src/dns/handlers/health-checks.ts";
 import type { OpenChannel } from "../../../src/dns/sockets/upstream-channel.ts";
 import { readQuery, responseCodeOf, writeAnswer } from "../../../src/dns/wire.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
+import { partOf } from "../../support/tables.ts";
 
 const { Packet } = dns2;
 
@@ -201,6 +204,26 @@ describe("Forwarder", () => {
     assert.equal(channels.size, 1);
     await clock.run(600_000);
     assert.deepEqual([channels.size, clock.pending], [0, 0]);
+  });
+});
+
+describe("a health check", () => {
+  it("does not count a stall of this process as the server's silence", async () => {
+    const timers = new FakeClock();
+    let stalledMs = 0;
+    const clock = partOf<Clock>({
+      monotonic: () => timers.monotonic() + stalledMs,
+      setTimer: (delayMs, fn) => timers.setTimer(delayMs, fn),
+    });
+    const health = new HealthChecks(() => ({ send() {}, resend() {}, close() {} }), clock);
+    health.start("server");
+    stalledMs = 6_000;
+    // The overdue timers fire before the response to the probe is read.
+    assert.equal(health.isDown("server", 4_800), false);
+    await timers.run(1_000);
+    assert.equal(health.isDown("server", 4_800), false);
+    await timers.run(3_800);
+    assert.equal(health.isDown("server", 4_800), true);
   });
 });
 
