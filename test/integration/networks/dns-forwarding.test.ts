@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { runCommand } from "../../../src/base/command.ts";
+import { cpuWaitMs } from "../../../src/base/kernel/cpu-wait.ts";
 import { scriptImage } from "../../support/cluster/script-service.ts";
 import { skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { pick } from "../../support/data-scenarios/pick.ts";
@@ -12,6 +13,7 @@ import {
   type FaultyServer,
 } from "../../support/networks/faulty-name-servers.ts";
 import { glibcLookups } from "../../support/networks/glibc-lookups.ts";
+import { setRealTimePriority } from "../../support/networks/real-time-priority.ts";
 import { resolverProcesses } from "../../support/networks/resolver-processes.ts";
 import { runSleeper } from "../../support/networks/run-sleeper.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
@@ -70,6 +72,7 @@ describe("DNS forwarding", function () {
   let task = 0;
   let subnet = 0;
   const run = (command: string) => skep(cluster.first, ...command.split(" "));
+  const resolverPid = () => resolverProcesses(cluster.first).resolvers[0];
   const resolvConfPath = (stateDir: string) => join(stateDir, "resolv.conf");
 
   before(async () => {
@@ -98,6 +101,8 @@ describe("DNS forwarding", function () {
     servers = new FaultyNameServers(host);
     await run("network create -d overlay front");
     task = await startTask("proxy", "name=front,alias=answer.example.test");
+    // glibc's timeouts run in real time. A resolver that is starved of CPU misses them for some names of a burst.
+    await setRealTimePriority(must(resolverPid(), "the resolver"));
   });
 
   after(async () => {
@@ -145,6 +150,8 @@ describe("DNS forwarding", function () {
   for (const [title, scenario] of Object.entries(scenarios)) {
     it(`gives a task what glibc gets on the host, with ${title}`, async () => {
       const resolvConf = await useServers(scenario);
+      const resolver = must(resolverPid(), "the resolver");
+      const earlierWaitMs = cpuWaitMs(resolver);
       const random = seededRandom(seed * 100 + Object.keys(scenarios).indexOf(title));
       const labels = Array.from({ length: namesPerScenario }, () =>
         scenario.servers.map(() => pick(random, scenario.behaviours ?? anyBehaviour)).join("-"),
@@ -163,6 +170,7 @@ describe("DNS forwarding", function () {
         // After a lost query, glibc asks the next server. The task may get the answer that was lost.
         onHost(namesFor("lossless").map((name) => name.replaceAll("lossy", "answer"))),
       ]);
+      assert.equal(resolverPid(), resolver, "the resolver has not been restarted");
       assert.ok(want.some((result) => result.includes("64:ff9b::")));
       const differences = rounds.flatMap((results, round) =>
         results.flatMap((got, n) =>
@@ -171,7 +179,12 @@ describe("DNS forwarding", function () {
             : `round ${round}, ${labels[n]}: ${got.slice(0, 40)} instead of ${want[n]?.slice(0, 40)}`,
         ),
       );
-      assert.deepEqual(differences, [], `${differences.length} of ${2 * labels.length} differ`);
+      const starved = `the resolver waited ${Math.round(cpuWaitMs(resolver) - earlierWaitMs)} ms for a CPU`;
+      assert.deepEqual(
+        differences,
+        [],
+        `${differences.length} of ${2 * labels.length} differ; ${starved}`,
+      );
     });
   }
 
@@ -260,7 +273,6 @@ describe("DNS forwarding", function () {
     const found = await queryIn(task, 'resolve4("proxy", { ttl: true })');
     const [{ address, ttl }] = found as [{ address: string; ttl: number }];
     assert.equal(ttl, 3);
-    const resolverPid = () => resolverProcesses(cluster.first).resolvers[0];
     const before = must(resolverPid(), "the resolver");
     process.kill(before, "SIGKILL");
     // A busy machine may take long to start the next one.

@@ -6,6 +6,7 @@ import { messagesOf } from "../../../src/dns/tcp-connection.ts";
 import { withLength } from "../../../src/dns/wire.ts";
 import type { Behaviour, FaultyServer } from "./faulty-name-servers.ts";
 import { answerCalls } from "./host-program.ts";
+import { setRealTimePriority } from "./real-time-priority.ts";
 
 // The program of FaultyNameServers.
 
@@ -18,6 +19,9 @@ const asked = new Set<string>();
 answerCalls(async (name, [server]) =>
   name === "asked" ? [...asked] : await listen(server as FaultyServer),
 );
+
+// On a busy machine, the wait for a CPU would add to the delays that tests have chosen.
+await setRealTimePriority(process.pid);
 
 async function listen(server: FaultyServer): Promise<void> {
   const { address, state } = server;
