@@ -2,14 +2,18 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { BackupStatusJson } from "../../src/api/wire/volume-backup.ts";
 import { must } from "../../src/base/assert.ts";
-import { skep } from "../support/cluster/test-cluster.ts";
+import { getJson, skep } from "../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../support/cluster/test-daemon.ts";
 import { until } from "../support/until.ts";
 import type { Moment } from "./customers.ts";
 import { databaseVolume, untilDatabaseShows } from "./database-volume.ts";
 import { cutPower, hostnameOf, othersThan, switchOn } from "./host-faults.ts";
 import { Shop } from "./shop.ts";
+
+/** The shop waits 5 s for its database. The rest is for the query itself. */
+const harmlessPauseMs = 4_000;
 
 describe("the shop, when it is backed up under load and restored", function () {
   this.timeout(300_000);
@@ -47,7 +51,16 @@ describe("the shop, when it is backed up under load and restored", function () {
 
   it("loses only the rows after the backup", async () => {
     const { start, later } = await backUp();
-    assert.deepEqual(shop.customers.failures(start), [], "the backup fails no order");
+    const { Last } = await getJson<BackupStatusJson>(
+      shop.cluster.first,
+      "/swarm/volumes/shop_data/backup",
+    );
+    const pauseMs = must(Last, "the backup").Pause / 1e6;
+    // A stalled host may pause the database for up to `max-pause`. The shop then gives up on the orders that wait.
+    const failures = shop.customers
+      .failures(start)
+      .filter((reason) => !(pauseMs > harmlessPauseMs && reason.endsWith("status 503")));
+    assert.deepEqual(failures, [], `a backup with a pause of ${pauseMs} ms fails no order`);
     await run(shop.cluster.first, "volume restore shop_data");
     shop.giveUp(start, shop.customers.now());
     await assertRestored(later, shop.cluster.members);
