@@ -16,6 +16,7 @@ export class TestShare {
   /** The folder whose files the share shows. This process can always use it. */
   readonly files: string;
   readonly #server: ChildProcess;
+  #isClosed = false;
 
   private constructor(plain: TestHost, folder: string) {
     this.path = join(folder, "share");
@@ -23,7 +24,16 @@ export class TestShare {
     for (const path of [this.path, this.files]) mkdirSync(path, { recursive: true });
     const apart = ["--mount", "--propagation=slave", "setpriv", "--pdeathsig=KILL"];
     const server = ["bindfs", "-f", this.files, this.path];
-    this.#server = plain.spawn("unshare", [...apart, ...server], { stdio: "ignore" });
+    this.#server = plain.spawn("unshare", [...apart, ...server], {
+      stdio: ["ignore", "ignore", "inherit"],
+    });
+    // Without this, a test would only see "Transport endpoint is not connected".
+    this.#server.on("exit", (code, signal) => {
+      if (!this.#isClosed)
+        process.stderr.write(
+          `the server of ${this.path} has ended with ${signal ?? `exit code ${code}`}\n`,
+        );
+    });
     const enter = `--mount=/proc/${this.#server.pid}/ns/mnt`;
     this.host = {
       ...plain,
@@ -58,6 +68,7 @@ export class TestShare {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#server.kill("SIGKILL");
   }
 }
