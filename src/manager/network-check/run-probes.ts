@@ -61,7 +61,8 @@ export async function runInRounds(
     for (const { pair } of suspects) if (needsSilentNode(pair)) attempts.delete(pair);
     suspects = suspects.filter(({ pair }) => attempts.has(pair));
   }
-  const counted = countedAttempts([...attempts.values()], suspects, waiting);
+  const inPlannedOrder = pairs.flatMap((pair) => attempts.get(pair) ?? []);
+  const counted = countedAttempts(inPlannedOrder, suspects, waiting);
   return {
     attempts: counted,
     // The failures of a round that has overloaded the cluster say no more than probes that never ran.

@@ -113,6 +113,11 @@ describe("a check of twenty nodes", () => {
     });
   }
 
+  it("lists the hosts' path before the others, although it is probed last", async () => {
+    const networks = (await check({})).paths.slice(1, 4).map(({ network }) => network);
+    assert.deepEqual(networks, ["", "(vxlan)", "backend"]);
+  });
+
   it("shrinks the rounds once for one overload", async () => {
     const { sizes, omitted } = await check({ capacity: 200 });
     assert.deepEqual([sizes.slice(0, 8), omitted], [[32, 128, 512, 32, 128, 128, 128, 128], 0]);
