@@ -1,3 +1,4 @@
+import { ExpansionLimit } from "../api/syntax/variables/expansion-limit.ts";
 import type { ServiceSpecJson } from "../api/wire/service.ts";
 import { ClusterError } from "../base/errors.ts";
 
@@ -52,6 +53,9 @@ export class Problems {
 
   /** Reported later as errors or warnings, after comparing them with the values in the running services. */
   parserDifferences: ParserDifference[] = [];
+
+  /** Counts what variables insert into all compose files of the project. */
+  expansion = new ExpansionLimit("project");
 
   /**
    * True for `skep deploy`, which reads files as `docker compose up` does. False for `skep stack deploy`, which reads

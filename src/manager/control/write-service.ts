@@ -12,6 +12,7 @@ import { serviceModeOf } from "../../model/service-mode.ts";
 import { pauseAdvice } from "../../model/specs/pause-advice.ts";
 import { currentRevisionOf } from "../../model/specs/revisions.ts";
 import { differsOnlyInReplicas } from "../../model/specs/same-specs.ts";
+import { checkMountCounts } from "../../model/validate/mount-counts.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { type FileReference, filesOf, fileTables } from "../common/file-references.ts";
 import { firstHistory } from "../orchestrator/revisions/next-history.ts";
@@ -169,6 +170,7 @@ function checkSpec(
   before: PriorServiceState,
   { admissions }: WriteContext,
 ): void {
+  if (!before.isRollback) checkMountCounts(spec, before.stored?.spec);
   if (!before.isRollback) checkFileNames(view, spec, before.stored?.spec);
   checkPublishedPorts(view, spec, id);
   for (const admission of admissions) admission.check?.(view, id, spec, before);

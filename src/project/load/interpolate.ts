@@ -1,10 +1,16 @@
 import { expand } from "../../api/syntax/variables/expand.ts";
+import { ExpansionError, ExpansionLimit } from "../../api/syntax/variables/expansion-limit.ts";
 import {
   SubstitutionError,
   substitute,
   type Variables,
 } from "../../api/syntax/variables/substitute.ts";
-import { type ParserDifference, Problems, type SourceLocation } from "../problems.ts";
+import {
+  type ParserDifference,
+  Problems,
+  ProblemsError,
+  type SourceLocation,
+} from "../problems.ts";
 import type { Entry, MapTree, Tree } from "./tree.ts";
 
 /** Extension keys that Skep reads, but that a compose file may also use for its own purposes. */
@@ -35,6 +41,7 @@ export function interpolate(
     // A shared key may hold another tool's syntax, which must not fail `skep stack deploy`.
     const discardsErrors = sharedKeys.includes(key) && !problems.isComposeMode;
     const childProblems = discardsErrors ? new Problems() : problems;
+    childProblems.expansion = problems.expansion;
     // A user-chosen name, such as a service called "labels", is not a section.
     const isSectionWithUserKeys = !hasUserKeys && sectionsWithUserKeys.includes(key);
     const childHasUserKeys = problems.isComposeMode && isSectionWithUserKeys;
@@ -73,6 +80,9 @@ function interpolateValue(
         const text = expandText(tree.value, tree.location, variables, problems);
         return { ...tree, value: text, text };
       } catch (error) {
+        // All later variables would fail too.
+        if (error instanceof ExpansionError)
+          throw new ProblemsError([{ location: tree.location, message: error.message }]);
         if (!(error instanceof SubstitutionError)) throw error;
         problems.error(tree.location, error.message);
         return tree;
@@ -99,9 +109,10 @@ function expandText(
   problems: Problems,
 ): string {
   const onUnset = warnOfUnset(location, problems);
+  const counted = problems.expansion.counting(variables);
   if (problems.usesComposeParser(location.file)) {
     // Each value is undefined if its rules reject the text.
-    const value = expand(text, variables, onUnset);
+    const value = expand(text, counted, onUnset);
     const stackValue = expandAsStack(text, variables);
     if (value !== undefined) {
       if (stackValue !== undefined && stackValue !== value)
@@ -111,7 +122,7 @@ function expandText(
     if (stackValue !== undefined)
       problems.warn(location, "Compose refuses a default in this text; move it into .env");
   }
-  return substitute(text, variables, onUnset, problems.isComposeMode);
+  return substitute(text, counted, onUnset, problems.isComposeMode);
 }
 
 function describeDifference(
@@ -132,7 +143,7 @@ function describeDifference(
 
 function expandAsStack(text: string, variables: Variables): string | undefined {
   try {
-    return substitute(text, variables, undefined, true);
+    return substitute(text, new ExpansionLimit("project").counting(variables), undefined, true);
   } catch (error) {
     if (error instanceof SubstitutionError) return undefined;
     throw error;

@@ -9,12 +9,15 @@ import {
   type Node,
   type ParsedNode,
   parseAllDocuments,
+  visit,
 } from "yaml";
 import type { Problems, SourceLocation } from "../problems.ts";
 import { type Entry, type MapTree, type MergeTag, scalar, type Tree } from "./tree.ts";
 
 /** The maximum number of values after resolving aliases, which can grow exponentially ("billion laughs"). */
 const valuesMax = 100_000;
+/** The maximum size of all keys and values after resolving aliases. */
+const textMebibytesMax = 32;
 const depthMax = 100;
 const documentsMax = 100;
 /** No-break spaces look like blanks, and are common in text copied from web pages. */
@@ -109,14 +112,29 @@ function shortMessage(message: string): string {
   return firstLine.charAt(0).toLowerCase() + firstLine.slice(1);
 }
 
+// The library's `Alias.resolve` walks the whole document for each alias.
+function aliasTargets(document: Document.Parsed): Map<Alias, Node | undefined> {
+  const anchors = new Map<string, Node>();
+  const targets = new Map<Alias, Node | undefined>();
+  visit(document, {
+    Node(_, node) {
+      if (isAlias(node)) targets.set(node, anchors.get(node.source));
+      else if (node.anchor) anchors.set(node.anchor, node);
+    },
+  });
+  return targets;
+}
+
 class TreeBuilder {
   readonly #file: string;
   readonly #lines: LineCounter;
   readonly #problems: Problems;
   /** The collections being visited, for detecting alias cycles. */
   readonly #ancestors = new Set<Node>();
-  #document: Document.Parsed | undefined;
+  #targets = new Map<Alias, Node | undefined>();
   #count = 0;
+  #textLength = 0;
+  #isTooLarge = false;
 
   constructor(file: string, lines: LineCounter, problems: Problems) {
     this.#file = file;
@@ -134,7 +152,7 @@ class TreeBuilder {
   }
 
   build(document: Document.Parsed): Tree | undefined {
-    this.#document = document;
+    this.#targets = aliasTargets(document);
     return document.contents === null ? undefined : this.#tree(document.contents, 0);
   }
 
@@ -142,17 +160,20 @@ class TreeBuilder {
     const location = this.locationAt(node.range[0]);
     const nullTree = scalar(null, location);
     this.#count += 1;
-    if (this.#count > valuesMax || depth > depthMax) {
-      // Report only the first violation. Raising the count past the limit also skips all remaining values.
-      if (this.#count <= valuesMax + 1) {
-        this.#count = valuesMax + 1;
-        this.#problems.error(
-          location,
-          `too large: more than ${valuesMax} values or ${depthMax} levels, after resolving aliases`,
-        );
-      }
-      return nullTree;
+    if (isScalar(node) && typeof node.value === "string") this.#textLength += node.value.length;
+    const isTooLong = this.#textLength > textMebibytesMax * 2 ** 20;
+    if (!this.#isTooLarge && (isTooLong || this.#count > valuesMax || depth > depthMax)) {
+      this.#isTooLarge = true;
+      const limit = isTooLong
+        ? `${textMebibytesMax} MiB of text`
+        : `${valuesMax} values or ${depthMax} levels`;
+      this.#problems.error(
+        location,
+        `too large: more than ${limit}, after resolving aliases; use fewer aliases, or smaller anchors`,
+      );
     }
+    // Only the first violation is reported, and all remaining values are skipped.
+    if (this.#isTooLarge) return nullTree;
     if (isAlias(node)) return this.#alias(node, location, depth) ?? nullTree;
     const tag = mergeTag(node.tag);
     if (isMap(node)) {
@@ -178,7 +199,7 @@ class TreeBuilder {
   }
 
   #alias(node: Alias, location: SourceLocation, depth: number): Tree | undefined {
-    const target = this.#document && node.resolve(this.#document);
+    const target = this.#targets.get(node);
     if (target === undefined) {
       this.#problems.error(location, `there is no anchor &${node.source} above`);
       return undefined;
@@ -202,6 +223,7 @@ class TreeBuilder {
         continue;
       }
       const name = String(key.source ?? key.value ?? "");
+      this.#textLength += name.length;
       const tree = value === null ? scalar(null, keyLocation) : this.#tree(value, depth + 1);
       if (names.has(name)) {
         this.#problems.error(keyLocation, `the key ${name} is duplicated: keys must be unique`);

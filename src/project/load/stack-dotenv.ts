@@ -1,4 +1,5 @@
 import type { Assignment, Dotenv, DotenvProblem } from "../../api/syntax/variables/dotenv.ts";
+import { ExpansionError, ExpansionLimit } from "../../api/syntax/variables/expansion-limit.ts";
 import {
   SubstitutionError,
   substitute,
@@ -29,12 +30,15 @@ class DotenvReader implements Dotenv {
   readonly #assigned = new Map<string, string>();
   readonly #text: string;
   readonly #variables: Variables;
+  #isOverLimit = false;
   #offset = 0;
   #line = 1;
 
   constructor(text: string, variables: Variables, overrides?: Variables) {
     this.#text = text;
-    this.#variables = (name) => overrides?.(name) ?? this.#assigned.get(name) ?? variables(name);
+    this.#variables = new ExpansionLimit("env file").counting(
+      (name) => overrides?.(name) ?? this.#assigned.get(name) ?? variables(name),
+    );
   }
 
   /** Parses one assignment, comment or empty line. Returns false at the end of the text. */
@@ -110,7 +114,10 @@ class DotenvReader implements Dotenv {
       });
     } catch (error) {
       if (!(error instanceof SubstitutionError)) throw error;
-      if (error.isRequired) this.problems.push({ line, message: error.message });
+      if (error instanceof ExpansionError) {
+        if (!this.#isOverLimit) this.problems.push({ line, message: error.message });
+        this.#isOverLimit = true; // Later lines would only repeat it.
+      } else if (error.isRequired) this.problems.push({ line, message: error.message });
       else warn("a $ here is not part of a variable name, so the value stays unchanged");
       return literal;
     } finally {

@@ -3,6 +3,7 @@ import { isClusterError } from "../../base/errors.ts";
 import type { Image } from "../../image/image.ts";
 import type { ContainerConfig } from "../../model/containers/container-config.ts";
 import { checkLogConfig } from "../../model/containers/log-config.ts";
+import { checkMountCount } from "../../model/validate/mount-counts.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import { checkRemappable } from "../../runtime/userns/remap-spec.ts";
 import { checkConfig } from "./check-config.ts";
@@ -35,6 +36,9 @@ export function resolveContainerSettings(
   checkLogConfig(log);
   const withLog = { ...requested, logDriver: log.driver, logOptions: log.options };
   const config = resolveConfig(withLog, image.config, id);
+  const { mounts, volumes, tmpfs } = config;
+  const targets = [...mounts.map(({ target }) => target), ...volumes, ...Object.keys(tmpfs)];
+  checkMountCount("the container", "mounts", new Set(targets).size);
   const endpoints = initialEndpoints(config);
   for (const { network } of endpoints) checkNetwork(network, networks);
   return { config, endpoints };

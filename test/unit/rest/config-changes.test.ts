@@ -52,7 +52,8 @@ describe("the changes of commit and import", () => {
     ["EXPOSE 1-65535 1/udp", /at most 65535 ports/],
     ["STOPSIGNAL SIGNONE", /invalid change.*signal/i],
     ["HEALTHCHECK --interval=5 CMD a", /not an option/],
-    ["ENV A=$A$A\n".repeat(40), /more than 131072 characters/],
+    ["ENV A=$A$A\n".repeat(40), /with A, .* more than the limit of 1 MiB/],
+    [`${"ENV A=x$A$A\n".repeat(15)}ENV ${"B=$A ".repeat(99)}`, /more than the limit of 1 MiB/],
     ["#".repeat(20_000), /more than 16384 characters/],
   ];
   for (const [given, message] of wrong) {

@@ -1,4 +1,5 @@
 import { expand } from "./expand.ts";
+import { ExpansionError, ExpansionLimit } from "./expansion-limit.ts";
 import { SubstitutionError, type Variables } from "./substitute.ts";
 
 /** A line of an env file. `value` is undefined when the line has only a name. */
@@ -73,6 +74,8 @@ class DotenvReader implements Dotenv {
   readonly #options: DotenvOptions;
   /** The warnings about the current assignment. */
   readonly #pendingWarnings = new Set<string>();
+  readonly #countedLookUp = new ExpansionLimit("env file").counting((name) => this.#lookUp(name));
+  #isOverLimit = false;
   #caveat: string | undefined;
   #offset = 0;
   #line = 1;
@@ -169,16 +172,15 @@ class DotenvReader implements Dotenv {
   #expand(text: string, literal = text): string {
     if (literal.includes("$$")) this.#pendingWarnings.add(`$$ is read as one $; ${keepDollars}`);
     try {
-      const value = expand(
-        text,
-        (name) => this.#lookUp(name),
-        (_, reference) => this.#replaceUnset(reference),
+      const value = expand(text, this.#countedLookUp, (_, reference) =>
+        this.#replaceUnset(reference),
       );
       if (value !== undefined) return value;
       this.#addCaveat(`a \${ begins no variable, so the value stays unchanged; ${keepDollars}`);
     } catch (error) {
       if (!(error instanceof SubstitutionError)) throw error;
-      this.problems.push({ line: this.#line, message: error.message });
+      if (!this.#isOverLimit) this.problems.push({ line: this.#line, message: error.message });
+      this.#isOverLimit ||= error instanceof ExpansionError; // Later lines would only repeat it.
     }
     return literal;
   }

@@ -1,8 +1,7 @@
+import type { Variables } from "../../../api/syntax/variables/substitute.ts";
 import { tryJson } from "../../../base/json-field.ts";
 import { badRequest } from "../../http/http-error.ts";
 
-/** Self-referencing variables can double in size with each instruction. This is also Linux's limit for one variable. */
-const expandedLengthMax = 128 * 1024;
 /** Matches $NAME, ${NAME}, ${NAME:-default} and ${NAME:+alternative}. */
 const variable = /\$(?:(\w+)|\{(\w+)(?::([-+])([^}]*))?\})/.source;
 /** Inside double quotes: an escape or a variable. */
@@ -18,15 +17,10 @@ export function splitWords(text: string): string[] {
   return text.match(/(?:\\.|'[^']*'|"(?:[^"\\]|\\.)*"|\S)+/g) ?? [];
 }
 
-/** Removes quotes and replaces variables by their values in `env`, as a Dockerfile does. Throws status 400. */
-export function expandWord(word: string, env: readonly string[]): string {
-  let expandedLength = 0;
+/** Removes quotes and replaces variables by their values, as a Dockerfile does. Throws status 400. */
+export function expandWord(word: string, variables: Variables): string {
   const lookUp = (name: string, operator?: string, operand = ""): string => {
-    const value =
-      env.findLast((entry) => entry.startsWith(`${name}=`))?.slice(name.length + 1) ?? "";
-    expandedLength += value.length;
-    if (expandedLength > expandedLengthMax)
-      throw badRequest(`its variables have more than ${expandedLengthMax} characters`);
+    const value = variables(name) ?? "";
     if (operator === "+") return value === "" ? "" : operand;
     return value || operand;
   };

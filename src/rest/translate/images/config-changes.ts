@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import { ExpansionLimit } from "../../../api/syntax/variables/expansion-limit.ts";
 import { readDurationNanos } from "../../../base/duration.ts";
 import { errorMessage } from "../../../base/errors.ts";
 import { signalNumber } from "../../../model/containers/signal.ts";
@@ -22,12 +23,16 @@ export function applyChanges(base: ImageConfig, changes: readonly string[]): Ima
     throw badRequest(`the changes have more than ${changesLengthMax} characters; use a Dockerfile`);
   let config = base;
   let hasCmd = false;
+  const variables = new ExpansionLimit("list of changes").counting((name) =>
+    config.env.findLast((entry) => entry.startsWith(`${name}=`))?.slice(name.length + 1),
+  );
+  const expand = (word: string) => expandWord(word, variables);
   const withoutContinuations = text.replace(/\\\r?\n/g, "");
   for (const line of withoutContinuations.split("\n")) {
     const [instruction, rest] = firstWord(line.trim());
     if (instruction === "" || instruction.startsWith("#")) continue;
     try {
-      config = { ...config, ...changedFields(instruction, rest, config) };
+      config = { ...config, ...changedFields(instruction, rest, config, expand) };
       if (rest === "") throw badRequest(`${instruction} requires at least one argument`);
     } catch (error) {
       throw badRequest(`invalid change "${line}": ${errorMessage(error)}`);
@@ -51,8 +56,8 @@ function changedFields(
   instruction: string,
   rest: string,
   config: ImageConfig,
+  expand: (word: string) => string,
 ): Partial<ImageConfig> {
-  const expand = (word: string) => expandWord(word, config.env);
   const shell = config.shell?.length ? config.shell : ["/bin/sh", "-c"];
   switch (instruction.toUpperCase()) {
     case "CMD":

@@ -19,6 +19,7 @@ const runtime = partOf<ContainerRuntime>({
   remap: {},
   containerLogs: { withDefaults: (config) => config },
 });
+const paths = (length: number) => Array.from({ length }, (_, n) => `/m${n}`);
 const endpoint = (network: string, mac = "") => ({ network, aliases: [], ip: "", mac });
 
 table(
@@ -35,6 +36,11 @@ table(
     ],
     "may with the host's users": [[{ networkMode: "host", hostOptions: { hostUsers: true } }], []],
     "may name a network that does not exist yet": [[{ networkMode: "later" }], [endpoint("later")]],
+    "may have 500 mounts": [[{ networkMode: "later", volumes: paths(500) }], [endpoint("later")]],
+    "may not have more, of whatever type": [
+      [{ volumes: paths(500), tmpfs: { "/tmp": "" } }],
+      refused(/the container has 501 mounts, and the limit is 500/),
+    ],
     "may not name an ambiguous one": [
       [{ networkMode: "twin" }, "INVALID_ARGUMENT"],
       refused(/it failed/),

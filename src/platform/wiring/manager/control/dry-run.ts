@@ -33,6 +33,7 @@ import { templateLimits } from "../../../../model/placeholder.ts";
 import { withPreviewedSpec } from "../../../../model/specs/revisions.ts";
 import { sameServiceSpec } from "../../../../model/specs/same-specs.ts";
 import { atLeast } from "../../../../model/task-state.ts";
+import { checkMountCounts } from "../../../../model/validate/mount-counts.ts";
 import { validateServiceSpec } from "../../../../model/validate/service.ts";
 import { privilegeWarnings } from "../../../../model/withheld-keys.ts";
 import { messageCodec } from "../../../../rpc/load-proto.ts";
@@ -249,6 +250,7 @@ function validationErrorOf(
   const stored = view.get("service", serviceId)?.spec;
   try {
     validateServiceSpec(withPlaceholderFileIds(spec), templateBudget);
+    checkMountCounts(spec, stored);
     checkFileNames(view, spec, stored);
     checkPublishedPorts(view, spec, serviceId);
     const isDryRun = true;
