@@ -3,7 +3,7 @@ import type { ClusterSpec } from "../gen/skep/ClusterSpec.ts";
 import type { DiskOrder } from "../gen/skep/DiskOrder.ts";
 import type { DiskReport } from "../gen/skep/DiskReport.ts";
 import type { ExecCommandInput } from "../gen/skep/ExecCommand.ts";
-import type { LogMessage } from "../gen/skep/LogMessage.ts";
+import type { LogContext } from "../gen/skep/LogContext.ts";
 import type { NodeAvailability } from "../gen/skep/NodeAvailability.ts";
 import type { PortConfig } from "../gen/skep/PortConfig.ts";
 import type { Service } from "../gen/skep/Service.ts";
@@ -14,6 +14,7 @@ import type { BuildSessions } from "./backend/build-sessions.ts";
 import type { LocalBuildKit } from "./backend/buildkit.ts";
 import type { ClusterApi } from "./backend/cluster-api.ts";
 import type {
+  ContainerLogEntry,
   ContainerLogOptions,
   ExecOptions,
   LocalContainers,
@@ -166,7 +167,12 @@ export interface LocalNode {
     request: Omit<ExecCommandInput, "oneOff" | "build" | "openStdin">,
   ): Promise<StartRun>;
   /** Merged log lines of the requested tasks from all nodes. It ends after the last line unless `follow` is set. */
-  serviceLogs(request: ServiceLogsRequest, signal: AbortSignal): AsyncIterable<LogMessage>;
+  serviceLogs(request: ServiceLogsRequest, signal: AbortSignal): AsyncIterable<TaskLogLines>;
   /** Throws INVALID_ARGUMENT. */
   checkLogPattern(pattern: string): Promise<void>;
 }
+
+/** Some lines of one task, or a warning that a node is missing from a search. */
+export type TaskLogLines =
+  | { readonly context: LogContext | null; readonly lines: readonly ContainerLogEntry[] }
+  | { readonly warning: string };

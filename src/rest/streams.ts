@@ -19,12 +19,19 @@ export function outputType(request: { readonly apiVersion: number }, tty: boolea
 export type FrameStream = "stdin" | "stdout" | "stderr" | "system-error";
 const streamNumber = { stdin: 0, stdout: 1, stderr: 2, "system-error": 3 } as const;
 
+export const frameHeadBytes = 8;
+
 /** Encodes a frame: stream number, three zero bytes, big-endian length and data (Docker API, "attach"). */
 export function frame(stream: FrameStream, data: Uint8Array): Buffer {
-  const header = Buffer.alloc(8);
-  header[0] = streamNumber[stream];
-  header.writeUInt32BE(data.length, 4);
+  const header = Buffer.alloc(frameHeadBytes);
+  writeFrameHead(header, 0, stream, data.length);
   return Buffer.concat([header, data]);
+}
+
+/** Writes what precedes the data of a frame. */
+export function writeFrameHead(to: Buffer, at: number, stream: FrameStream, length: number): void {
+  to.writeUInt32LE(streamNumber[stream], at);
+  to.writeUInt32BE(length, at + 4);
 }
 
 /** A line of JSON that ends with CR LF, like Docker's progress messages. */

@@ -33,6 +33,7 @@ import { DebugContainers } from "./debug/debug-containers.ts";
 import { type AbortableExec, execIn, killLeftoverProbes } from "./exec/exec.ts";
 import { VolumeFreezer } from "./freezer/volume-freezer.ts";
 import type { HostInfo } from "./host-info.ts";
+import { attachGrace } from "./logs/deleted-files.ts";
 import type { LogEntry } from "./logs/log-parser.ts";
 import { type LogOptions, readLog } from "./logs/log-reader.ts";
 import { type LineOptions, readLines } from "./logs/whole-lines.ts";
@@ -254,17 +255,18 @@ export class ContainerRuntime {
     return await execIn(container, newId(this.#random), exec, this.#deps);
   }
 
-  /** The container's output, oldest first. `follow` ends when the container exits, or when `until` resolves. */
+  /** The output for an attached client. `follow` ends when the container exits, or when `until` resolves. */
   logs(
     id: string,
     options: LogOptions,
     until?: Promise<unknown>,
-  ): AsyncGenerator<LogEntry, void, void> {
-    return readLog(this.containerLogs.source(this.#table.get(id), until), options);
+  ): AsyncGenerator<LogEntry[], void, void> {
+    const source = this.containerLogs.source(this.#table.get(id), until);
+    return readLog({ ...source, grace: attachGrace }, options);
   }
 
   /** Like `logs`, but yields whole lines, for readers that prefix each with a timestamp or name. */
-  logLines(id: string, options: LineOptions): AsyncGenerator<LogEntry, void, void> {
+  logLines(id: string, options: LineOptions): AsyncGenerator<LogEntry[], void, void> {
     return readLines(this.containerLogs.source(this.#table.get(id)), options);
   }
 

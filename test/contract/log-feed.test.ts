@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { appendFileSync, linkSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { LogFeed, logEnd, logStart } from "../../src/runtime/logs/forward/log-feed.ts";
 import { tempFolder } from "../support/folders.ts";
+import { deletedBytes } from "../support/open-files.ts";
 
 describe("the feed of a log", () => {
   let path: string;
@@ -92,6 +93,18 @@ describe("the feed of a log", () => {
       replace(path);
       write(text);
     }
+    assert.equal(await read(), "GAP a\n");
+  });
+
+  it("holds no deleted file while the receiver stays away", async () => {
+    write("lost");
+    replace(path);
+    write("a");
+    for (let attempt = 0; attempt < 2; attempt += 1) {
+      assert.match(await read(), /lost\na\n$/);
+      feed.rewind();
+    }
+    assert.equal(deletedBytes("self", dirname(path)), 0);
     assert.equal(await read(), "GAP a\n");
   });
 

@@ -11,6 +11,7 @@ import { literalsOf } from "../../src/runtime/logs/search/literals.ts";
 import { LogSearches } from "../../src/runtime/logs/search/log-searches.ts";
 import { compilePattern } from "../../src/runtime/logs/search/pattern.ts";
 import { type LineOptions, readLines } from "../../src/runtime/logs/whole-lines.ts";
+import { oneByOne } from "../support/one-by-one.ts";
 
 const patterns = [
   ...["timeout", "(?i)timeout", "größe", "(?i)größe", "日本|timeout", "(?i)task"],
@@ -47,9 +48,9 @@ describe("a search that skips parts of a log", () => {
   });
 
   async function read(path: string, options: LineOptions): Promise<string[]> {
-    const source = { path, clock: systemClock, ended: new Promise<never>(() => {}), onLost() {} };
+    const source = { path, clock: systemClock, ended: new Promise<never>(() => {}) };
     const all = [];
-    for await (const { data, atMs, stream } of readLines(source, options))
+    for await (const { data, atMs, stream } of oneByOne(readLines(source, options)))
       all.push(`${atMs} ${stream} ${data}`);
     return all;
   }

@@ -9,6 +9,9 @@ import { streamChunkBytes } from "../../src/base/young-garbage.ts";
 import { buffersMax } from "../../src/runtime/logs/search/chunk-buffers.ts";
 import { LogSearches, searchesMax } from "../../src/runtime/logs/search/log-searches.ts";
 import { type LineOptions, readLines } from "../../src/runtime/logs/whole-lines.ts";
+import { FakeClock } from "../support/fakes/fake-clock.ts";
+import { oneByOne } from "../support/one-by-one.ts";
+import { deletedBytes } from "../support/open-files.ts";
 
 describe("the search of a log", () => {
   const searches = new LogSearches();
@@ -32,9 +35,11 @@ describe("the search of a log", () => {
     (text.match(/.{1,8192}/g) ?? []).map((part) => record(1, part, "stdout P")).join("");
   const open = (pattern: string) => searches.open(pattern, ending.signal);
   const lines = (options: LineOptions) =>
-    readLines(
-      { path, clock: systemClock, ended: new Promise(() => {}), onLost() {} },
-      { ...options, signal: ending.signal },
+    oneByOne(
+      readLines(
+        { path, clock: systemClock, ended: new Promise(() => {}) },
+        { ...options, signal: ending.signal },
+      ),
     );
   async function texts(options: LineOptions): Promise<string[]> {
     const all = [];
@@ -173,6 +178,22 @@ describe("the search of a log", () => {
     assert.deepEqual([await next(), await next()], ["hit 3\n", "hit 4\n"]);
     await log.return();
   });
+
+  for (const tail of [undefined, 300]) {
+    it(`tells a stalled reader what was deleted meanwhile, with a tail of ${tail}`, async () => {
+      const clock = new FakeClock();
+      writeFileSync(`${path}.1`, record(1, `hit ${"-".repeat(1000)}`).repeat(300));
+      writeFileSync(path, record(2, "last hit"));
+      const source = { path, clock, ended: Promise.resolve() };
+      const log = readLines(source, { search: open("hit"), ...(tail && { tail }) });
+      await log.next();
+      rmSync(`${path}.1`);
+      clock.advance(5_000);
+      assert.equal(deletedBytes("self", folder), 0);
+      const rest = await Array.fromAsync(oneByOne(log), ({ data }) => String(data));
+      assert.match(rest.join(""), /^skep: 189kB of this log are missing here.*\nlast hit\n$/);
+    });
+  }
 
   it("finishes a pattern on which backtracking would not", async () => {
     writeFileSync(path, record(1, `${"a".repeat(5000)}!`));

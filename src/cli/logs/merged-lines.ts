@@ -22,14 +22,14 @@ export interface LogTarget extends Ref<"services" | "tasks" | "stacks" | "jobRun
 }
 
 /**
- * Yields the existing lines in time order. With `follow`, then streams new lines and reconnects after a leader change.
- * Without `follow`, throws after the last line if a node's logs are missing.
+ * Yields batches of the existing lines in time order. With `follow`, then streams new lines and reconnects after a
+ * leader change. Without `follow`, throws after the last line if a node's logs are missing.
  */
 export async function* mergedLines(
   session: Session,
   target: LogTarget,
   flags: LogFilterFlags,
-): AsyncGenerator<LogLineJson> {
+): AsyncGenerator<LogLineJson[]> {
   const { tail, since = 0, until, ...search } = parseLogFilter(flags, session.now());
   const isOver = () => session.interrupted.aborted || session.now() / 1000 > (until ?? Infinity);
   const seen = new SeenLines(tail !== "all");
@@ -49,10 +49,10 @@ export async function* mergedLines(
     until,
     ...search,
   });
-  for await (const line of sortedByTime(linesUntilError(past, onProblem, warn))) {
+  for await (const lines of sortedByTime(linesUntilError(past, onProblem, warn))) {
     if (session.interrupted.aborted) return;
-    seen.add(line);
-    if (Number(tail) !== 0) yield line;
+    if (flags.follow) for (const line of lines) seen.add(line);
+    if (Number(tail) !== 0) yield lines;
   }
   while (flags.follow && !isOver()) {
     if (problem !== undefined) warn(formatUserError(problem));
@@ -60,11 +60,15 @@ export async function* mergedLines(
     const isLast = await target.hasEnded?.();
     const { sinceSeconds, isNew } = seen.resume();
     const query = { follow: 1, since: Math.max(since, sinceSeconds), until, ...search };
-    const lines = await withRetry(session, () => request(session, target, query));
-    for await (const line of linesUntilError(lines, onProblem, warn)) {
-      if (!isNew(line)) continue;
-      seen.add(line);
-      yield line;
+    const records = await withRetry(session, () => request(session, target, query));
+    for await (const lines of linesUntilError(records, onProblem, warn)) {
+      const fresh: LogLineJson[] = [];
+      for (const line of lines) {
+        if (!isNew(line)) continue;
+        seen.add(line);
+        fresh.push(line);
+      }
+      yield fresh;
     }
     if (isLast) return problem === undefined ? undefined : warn(formatUserError(problem));
     const isExpectedEnd = target.hasEnded !== undefined && problem === undefined;
@@ -73,7 +77,7 @@ export async function* mergedLines(
   if (problem !== undefined && !session.interrupted.aborted) throw problem;
 }
 
-type Lines = AsyncIterable<LogRecordJson>;
+type Lines = AsyncIterable<LogRecordJson[]>;
 
 async function request(
   { client, interrupted }: Session,
@@ -95,15 +99,17 @@ async function request(
 }
 
 async function* linesUntilError(
-  lines: Lines,
+  batches: Lines,
   onProblem: (error: unknown) => void,
   warn: (text: string) => void,
-): AsyncGenerator<LogLineJson> {
+): AsyncGenerator<LogLineJson[]> {
   try {
-    for await (const line of lines) {
-      if ("error" in line) throw new Error(line.error.replace(/^warning: /, ""));
-      if ("warning" in line) warn(line.warning);
-      else yield line;
+    for await (const records of batches) {
+      yield records.filter((record) => "Time" in record);
+      for (const record of records) {
+        if ("error" in record) throw new Error(record.error.replace(/^warning: /, ""));
+        if ("warning" in record) warn(record.warning);
+      }
     }
   } catch (error) {
     onProblem(error);

@@ -54,7 +54,8 @@ export async function stackLogTarget(
   const isKnown = (name: string) => known.has(name) || known.has(serviceNameOf(stack, name));
   if (known.size === 0 || !names.every(isKnown)) {
     // Find removed services by the logs that they have left.
-    for await (const { Service } of mergedLines(session, target, { tail: "1" })) known.add(Service);
+    for await (const lines of mergedLines(session, target, { tail: "1" }))
+      for (const { Service } of lines) known.add(Service);
   }
   return { ...target, query: { service: namesInStack(stack, names, [...known]) } };
 }

@@ -1,19 +1,20 @@
 import { once } from "node:events";
+import type { Readable } from "node:stream";
 import { byText } from "../../base/lists.ts";
-import { type Frame, frames } from "../../client/connection/frames.ts";
+import { type Frame, frameBatches } from "../../client/connection/frames.ts";
 import { requireGrepSupport } from "../../client/connection/require-grep.ts";
 import type { Ref } from "../../client/routes/api.ts";
-import { splitPair } from "../../project/values/values.ts";
 import type { Session } from "../session.ts";
 import { LogOutput } from "../text/log-output.ts";
 import { type LogFilterFlags, parseLogFilter, showRange } from "./log-filter.ts";
+import { type MakeLabel, TaskLabels } from "./task-labels.ts";
 
 export interface LogFlags extends LogFilterFlags {
   readonly timestamps?: boolean;
   /** Whether to show the attributes that the logging driver adds. */
   readonly details?: boolean;
   /** Makes the prefix of a line from its attributes. Absent for the log of a single container. */
-  readonly prefix?: (details: ReadonlyMap<string, string>) => Promise<string>;
+  readonly prefix?: MakeLabel;
   /** The log has lines of several tasks, which are sorted by time unless `follow` is set. */
   readonly merged?: boolean;
   /** The container has a terminal, so its output is not framed. */
@@ -46,15 +47,27 @@ export async function copyLogs(
   requireGrepSupport(query, body);
   showRange(query);
   const outputs = { stdout: new LogOutput(process.stdout), stderr: new LogOutput(process.stderr) };
+  const labels = prefix && new TaskLabels({ timestamps, details }, prefix);
+  // A task's last line may lack a newline. With --grep, add one so that the next match is not appended to it.
+  const endsLines = query.grep !== undefined && !flags.tty;
+  const write = async (stream: Line["stream"], text: string): Promise<void> => {
+    if (text !== "" && !outputs[stream].write(Buffer.from(text, "latin1")))
+      await once(process[stream], "drain");
+  };
   try {
-    const read = frames(body, flags.tty === true);
-    for await (const frame of isOrdered ? inTimeOrder(read) : read) {
-      const data = isOrdered && !timestamps ? withoutTime(frame.data) : frame.data;
-      const line = prefix ? await addTaskPrefix(data, { timestamps, details }, prefix) : data;
-      // A task's last line may lack a newline. With --grep, add one so that the next match is not appended to it.
-      const needsNewline = query.grep !== undefined && !flags.tty && line.at(-1) !== 0x0a;
-      const bytes = needsNewline ? Buffer.concat([line, Buffer.of(0x0a)]) : line;
-      if (!outputs[frame.stream].write(bytes)) await once(process[frame.stream], "drain");
+    const read = linesOf(body, flags.tty === true);
+    for await (const lines of isOrdered ? inTimeOrder(read) : read) {
+      let [stream, pending]: [Line["stream"], string] = ["stdout", ""];
+      for (const line of lines) {
+        if (line.stream !== stream || pending.length > writeBytesMax) {
+          await write(stream, pending);
+          [stream, pending] = [line.stream, ""];
+        }
+        const text = isOrdered && !timestamps ? withoutTime(line.text) : line.text;
+        pending += labels ? (labels.addKnown(text) ?? (await labels.add(text))) : text;
+        if (endsLines && !text.endsWith("\n")) pending += "\n";
+      }
+      await write(stream, pending);
     }
   } catch (error) {
     if (!session.interrupted.aborted) throw error;
@@ -63,67 +76,54 @@ export async function copyLogs(
   }
 }
 
+/** A frame of a log. `text` has one character for each byte, since strings are cheaper to cut and join than buffers. */
+interface Line {
+  readonly stream: Frame["stream"];
+  readonly text: string;
+}
+
+const writeBytesMax = 64 * 1024;
 /** Maximum size of the lines that are sorted together. */
 const orderedBytesMax = 64 * 1024 * 1024;
 
 /**
- * Sorts frames by the timestamp at their start, keeping the order of equal ones. An error of the source is thrown after
- * the last frame.
+ * Sorts lines by the timestamp at their start, keeping the order of equal ones. An error of the source is thrown after
+ * the last line.
  */
 export async function* inTimeOrder(
-  source: AsyncIterable<Frame>,
+  source: AsyncIterable<readonly Line[]>,
   bytesMax: number = orderedBytesMax,
-): AsyncGenerator<Frame, void, void> {
-  let buffered: (readonly [time: string, frame: Frame])[] = [];
+): AsyncGenerator<Line[], void, void> {
+  let buffered: (Line & { readonly time: string })[] = [];
   let bytes = 0;
   let problem: unknown;
-  const flush = (): Frame[] => {
-    const inOrder = buffered.sort(([a], [b]) => byText(a, b));
+  const flush = (): Line[] => {
+    const inOrder = buffered.sort((a, b) => byText(a.time, b.time));
     buffered = [];
     bytes = 0;
-    return inOrder.map(([, frame]) => frame);
+    return inOrder;
   };
   try {
-    for await (const frame of source) {
-      buffered.push([timeOf(frame.data), frame]);
-      bytes += frame.data.length;
-      if (bytes > bytesMax) yield* flush();
+    for await (const lines of source) {
+      for (const { stream, text } of lines) {
+        // Timestamps always have nine fractional digits, so they sort as strings.
+        buffered.push({ stream, text, time: text.slice(0, text.indexOf(" ") + 1) });
+        bytes += text.length;
+      }
+      if (bytes > bytesMax) yield flush();
     }
   } catch (error) {
     problem = error;
   }
-  yield* flush();
+  yield flush();
   if (problem !== undefined) throw problem;
 }
 
-// Timestamps always have nine fractional digits, so they sort as strings.
-function timeOf(data: Buffer): string {
-  const end = data.indexOf(" ");
-  return end < 0 ? "" : data.toString("latin1", 0, end);
+async function* linesOf(body: Readable, raw: boolean): AsyncGenerator<Line[], void, void> {
+  for await (const batch of frameBatches(body, raw))
+    yield batch.map(({ stream, data }) => ({ stream, text: data.toString("latin1") }));
 }
 
-function withoutTime(data: Buffer): Buffer {
-  return data.subarray(data.indexOf(" ") + 1);
-}
-
-/**
- * Replaces the swarm's attributes in a line ("[time] key=value,… text") by the label that `prefix` returns. `details`
- * keeps the others.
- */
-export async function addTaskPrefix(
-  line: Buffer,
-  { timestamps, details: showDetails }: { readonly timestamps: boolean; readonly details: boolean },
-  prefix: (details: ReadonlyMap<string, string>) => Promise<string>,
-): Promise<Buffer> {
-  const match = /^(\S+ )?(\S*com\.docker\.swarm\.task\.id=\S*) /.exec(line.toString("latin1"));
-  if (match === null) return line;
-  const [head, time = "", pairs = ""] = match;
-  // If the layout is not the requested one, the match came from the line's own text.
-  const hasTimestamp = time !== "";
-  if (hasTimestamp !== timestamps) return line;
-  const details = new Map(pairs.split(",").map(splitPair));
-  const others = pairs.split(",").filter((pair) => !pair.startsWith("com.docker.swarm."));
-  const extra = showDetails && others.length > 0 ? `${others.join(",")} ` : "";
-  const label = Buffer.from(`${time}${await prefix(details)}    | ${extra}`);
-  return Buffer.concat([label, line.subarray(head.length)]);
+function withoutTime(text: string): string {
+  return text.slice(text.indexOf(" ") + 1);
 }

@@ -8,7 +8,6 @@ import { NodeBuilder } from "../../builder/node-builder.ts";
 import type { Collector } from "../../disk/collector.ts";
 import { apparmorProblems, pressureProblem, warningText } from "../../doctor/diagnose.ts";
 import { examineHost } from "../../doctor/examine-host.ts";
-import type { LogMessage } from "../../gen/skep/LogMessage.ts";
 import { subnetsOf } from "../../local-networks/local-state.ts";
 import { servicesWithImplicitAccess } from "../../model/networks/cloud-metadata.ts";
 import { toTimestamp } from "../../model/time.ts";
@@ -16,9 +15,10 @@ import { Restic } from "../../platform/backups/restic/restic.ts";
 import type { ClusterApi } from "../../rest/backend/cluster-api.ts";
 import type { NetworkBackend } from "../../rest/backend/networks.ts";
 import { oneOffCommand } from "../../rest/backend/runs.ts";
-import type { Backend, LocalNode, ServiceLogsRequest } from "../../rest/backend.ts";
+import type { Backend, LocalNode, ServiceLogsRequest, TaskLogLines } from "../../rest/backend.ts";
 import { serviceDefinition } from "../../rpc/load-proto.ts";
 import type { StandaloneContainers } from "../../worker/containers/standalone-containers.ts";
+import { linesOf } from "../../worker/logs/log-messages.ts";
 import { addressProblemsOf } from "../cluster/address-problems.ts";
 import { createSwarmBackup } from "../cluster/backup.ts";
 import type { ClusterMembership } from "../cluster/cluster-membership.ts";
@@ -204,7 +204,7 @@ async function* serviceLogs(
   swarm: ClusterMembership,
   request: ServiceLogsRequest,
   signal: AbortSignal,
-): AsyncGenerator<LogMessage, void, void> {
+): AsyncGenerator<TaskLogLines, void, void> {
   const { stdout, stderr, follow, tail, sinceMs, untilMs, accessLogOf, stack, withKept } = request;
   const stream = managerOf(swarm).logs.subscribe(
     {
@@ -222,6 +222,7 @@ async function* serviceLogs(
         ],
         follow,
         tail,
+        takesBatches: true,
         ...(request.pattern && { pattern: request.pattern }),
         ...(request.context && { context: request.context }),
         since: sinceMs === undefined ? null : toTimestamp(sinceMs),
@@ -230,7 +231,12 @@ async function* serviceLogs(
     },
     signal,
   );
-  for await (const { messages } of stream) yield* messages;
+  for await (const { messages } of stream) {
+    for (const message of messages) {
+      const { context, warning } = message;
+      yield warning ? { warning } : { context, lines: linesOf(message) };
+    }
+  }
 }
 
 function platformOf(swarm: ClusterMembership) {

@@ -159,6 +159,8 @@ export interface ContainerLogEntry {
   readonly stream: "stdout" | "stderr";
   /** A line with its line break, or a part of a long line. */
   readonly data: Uint8Array;
+  /** A search returns the line only because it is next to a match. */
+  readonly isContext?: boolean;
 }
 
 export interface ContainerLogOptions {
@@ -272,7 +274,7 @@ type StopOptions = { readonly signal: string; readonly graceMs?: number | undefi
 /** The containers of this node. `id` is always a full ID from `list`. */
 export interface LocalContainers {
   list(): Promise<readonly ContainerData[]>;
-  logs(id: string, options: ContainerLogOptions): AsyncIterable<ContainerLogEntry>;
+  logs(id: string, options: ContainerLogOptions): AsyncIterable<readonly ContainerLogEntry[]>;
   /**
    * Lists the processes. `psArgs` are arguments of ps(1). Throws FAILED_PRECONDITION when the container does not run.
    */

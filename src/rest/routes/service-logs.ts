@@ -1,18 +1,10 @@
-import { isUtf8 } from "node:buffer";
-import type { LogLineJson } from "../../api/wire/log-line.ts";
-import type { LogMessage } from "../../gen/skep/LogMessage.ts";
-import type { Backend, ServiceLogsRequest } from "../backend.ts";
+import type { LogContext } from "../../gen/skep/LogContext.ts";
+import type { Backend, ServiceLogsRequest, TaskLogLines } from "../backend.ts";
 import { queryFlag, queryStreams, queryTail, queryTimeMs } from "../http/query.ts";
 import { type Reply, stream } from "../http/reply.ts";
 import type { RestContext, RestRequest } from "../http/request.ts";
-import {
-  frame,
-  jsonLine,
-  logDetails,
-  logTimestamp,
-  outputType,
-  withErrorLine,
-} from "../streams.ts";
+import { frame, jsonLine, logDetails, outputType, withErrorLine } from "../streams.ts";
+import { formatJsonLines, formatLines } from "./log-format.ts";
 import { readLogSearch } from "./log-search.ts";
 
 export interface LogSubject
@@ -71,34 +63,9 @@ export async function serviceLogsReply(
   return { ...stream(outputType(request, tty), chunks), headers };
 }
 
-async function* jsonLines(messages: AsyncIterable<LogMessage>) {
-  for await (const { context, timestamp, stream: name, data, warning, isContext } of messages) {
-    if (warning) {
-      yield jsonLine({ warning });
-      continue;
-    }
-    const { taskName = "", taskId = "", nodeId = "" } = context ?? {};
-    const bytes = Buffer.from(withoutLineBreak(data));
-    // A task's name is SERVICE.SLOT.ID, with the node's ID in place of the slot for a global service.
-    const parts = taskName.split(".");
-    yield jsonLine({
-      Time: logTimestamp(timestamp?.seconds ?? 0, timestamp?.nanos ?? 0),
-      Service: parts[0] ?? "",
-      Task: parts.slice(0, 2).join("."),
-      TaskID: taskId,
-      NodeID: nodeId,
-      Stream: name === "STDERR" ? "stderr" : "stdout",
-      Text: bytes.toString(),
-      ...(isContext && { IsContext: true }),
-      ...(!isUtf8(bytes) && { Bytes: bytes.toString("base64") }),
-    } satisfies LogLineJson);
-  }
-}
-
-function withoutLineBreak(line: Uint8Array): Uint8Array {
-  const [carriageReturn, lineFeed] = [0x0d, 0x0a];
-  if (line.at(-1) !== lineFeed) return line;
-  return line.subarray(0, line.at(-2) === carriageReturn ? -2 : -1);
+async function* jsonLines(batches: AsyncIterable<TaskLogLines>) {
+  for await (const batch of batches)
+    yield "warning" in batch ? jsonLine(batch) : formatJsonLines(batch.lines, batch.context);
 }
 
 interface LineOptions {
@@ -109,27 +76,24 @@ interface LineOptions {
   readonly raw: boolean;
 }
 
-async function* formatAll(messages: AsyncIterable<LogMessage>, options: LineOptions) {
-  for await (const message of messages) yield formatLogMessage(message, options);
+async function* formatAll(batches: AsyncIterable<TaskLogLines>, options: LineOptions) {
+  const { timestamps, raw } = options;
+  for await (const batch of batches) {
+    if ("warning" in batch) {
+      const text = Buffer.from(`WARNING: ${batch.warning}\n`);
+      yield raw ? text : frame("stderr", text);
+      continue;
+    }
+    const details = options.details ? detailsOf(batch.context, options.names) : undefined;
+    yield formatLines(batch.lines, { timestamps, details, raw });
+  }
 }
 
-/** Formats a log line: timestamp, attributes and text. It is framed unless `raw` is set. */
-function formatLogMessage(message: LogMessage, options: LineOptions): Uint8Array {
-  const { context, timestamp, warning } = message;
-  if (warning) {
-    const text = Buffer.from(`WARNING: ${warning}\n`);
-    return options.raw ? text : frame("stderr", text);
-  }
-  const details = logDetails({
+function detailsOf(context: LogContext | null, withName: boolean): string {
+  return logDetails({
     "com.docker.swarm.node.id": context?.nodeId ?? "",
     "com.docker.swarm.service.id": context?.serviceId ?? "",
     "com.docker.swarm.task.id": context?.taskId ?? "",
-    ...(options.names && { "com.docker.swarm.task.name": context?.taskName ?? "" }),
+    ...(withName && { "com.docker.swarm.task.name": context?.taskName ?? "" }),
   });
-  const time = options.timestamps
-    ? `${logTimestamp(timestamp?.seconds ?? 0, timestamp?.nanos ?? 0)} `
-    : "";
-  const prefix = options.details ? `${time}${details} ` : time;
-  const line = Buffer.concat([Buffer.from(prefix), message.data]);
-  return options.raw ? line : frame(message.stream === "STDERR" ? "stderr" : "stdout", line);
 }

@@ -6,7 +6,7 @@ import { type LogConfig, logLimits, withLogDefaults } from "../../model/containe
 import { isSentByConmon } from "../logs/forward/conmon-journal.ts";
 import { LogForwarder } from "../logs/forward/log-forwarder.ts";
 import { logTargetOf } from "../logs/forward/log-target.ts";
-import type { LogSource } from "../logs/log-reader.ts";
+import type { LogSource } from "../logs/log-files.ts";
 import { LogRotator } from "../logs/log-rotator.ts";
 import { LogSearches } from "../logs/search/log-searches.ts";
 import type { Container } from "./container.ts";
@@ -33,13 +33,8 @@ export class ContainerLogs {
   }
 
   /** The log of a container, for `readLog`. Following stops when `ended` resolves. */
-  source({ spec, folders, exited }: Container, ended: Promise<unknown> = exited): LogSource {
-    const onLost = (bytes: number) =>
-      this.#log.warn(
-        { containerId: spec.id, bytes },
-        "a log reader was too slow and missed output",
-      );
-    return { path: folders.log, ended, clock: this.#clock, onLost };
+  source({ folders, exited }: Container, ended: Promise<unknown> = exited): LogSource {
+    return { path: folders.log, ended, clock: this.#clock };
   }
 
   /** Rotates and forwards the log until the container exits. Call once per run. */

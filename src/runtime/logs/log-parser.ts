@@ -7,40 +7,57 @@ export interface LogEntry {
   readonly data: Uint8Array;
   /** A search returns the line only because it is next to a match. */
   readonly isContext?: boolean;
+  /** Not the container's output: the line tells the reader that it has missed some. */
+  readonly isNotice?: boolean;
 }
 
-const space = 0x20;
+/** What precedes the text of a record in conmon's k8s-file format, "TIME STREAM F|P TEXT". */
+export interface RecordHead extends Pick<LogEntry, "atMs" | "nanos" | "stream"> {
+  /** True for "F", which ends a line of output. "P" marks a partial one. */
+  readonly isEnd: boolean;
+  readonly length: number;
+}
+
+/** No head is longer. */
+export const headLengthMax = 64;
 const newline = 0x0a;
 
-/**
- * Parses a line of conmon's k8s-file format ("TIME STREAM F|P TEXT", without the newline). "F" ends a line of output,
- * and "P" is a partial one. Undefined when the line is damaged.
- */
-export function parseLogLine(line: Uint8Array): LogEntry | undefined {
-  const timeEnd = line.indexOf(space);
-  const streamEnd = line.indexOf(space, timeEnd + 1);
-  const tagEnd = line.indexOf(space, streamEnd + 1);
-  if (timeEnd < 0 || streamEnd < 0 || tagEnd < 0) return undefined;
-  const text = (from: number, to: number) =>
-    Buffer.from(line.subarray(from, to)).toString("latin1");
-  const time = parseLogTime(text(0, timeEnd));
-  const stream = text(timeEnd + 1, streamEnd);
-  const tag = text(streamEnd + 1, tagEnd);
-  if (time === undefined || (stream !== "stdout" && stream !== "stderr")) return undefined;
-  const content = line.subarray(tagEnd + 1);
-  // Copied, because the line is part of a buffer that will be reused.
-  const data = tag === "F" ? Buffer.concat([content, Buffer.of(newline)]) : Buffer.from(content);
-  return { ...time, stream, data };
+const [fractionAt, digitZero] = ["2026-11-21T06:57:14.".length, 0x30];
+const headPattern = /^([\dT:-]{19})\.(\d{1,9})(Z|[+-]\d\d:\d\d) std(out|err) ([FP]) /;
+
+/** What the heads of neighbouring records mostly share: all but the fraction of a second. */
+interface HeadShape extends Pick<RecordHead, "stream" | "isEnd"> {
+  readonly text: string;
+  readonly fractionEnd: number;
+  readonly secondMs: number;
 }
 
-/** Parses a time such as "2026-11-21T06:57:14.797810109+00:00". */
-export function parseLogTime(text: string): { atMs: number; nanos: number } | undefined {
-  const match = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)\.(\d{1,9})(Z|[+-]\d\d:\d\d)$/.exec(text);
-  if (match === null) return undefined;
-  const nanos = Number((match[2] ?? "").padEnd(9, "0"));
-  const wholeSecondMs = Date.parse(`${match[1]}${match[3]}`);
-  if (Number.isNaN(wholeSecondMs)) return undefined;
-  return { atMs: wholeSecondMs + Math.floor(nanos / 1e6), nanos };
+/** Parses the heads of records, such as "2026-11-21T06:57:14.797810109+00:00 stdout F ". */
+export class HeadParser {
+  #shape: HeadShape | undefined;
+
+  /** Undefined when the record at `offset` is damaged. */
+  parse(bytes: Buffer, offset: number): RecordHead | undefined {
+    const head = this.#shape && headOfShape(this.#shape, bytes, offset);
+    if (head !== undefined) return head;
+    this.#shape = shapeOf(bytes.toString("latin1", offset, offset + headLengthMax));
+    return this.#shape && headOfShape(this.#shape, bytes, offset);
+  }
+}
+
+/** The entries of the complete, undamaged records in `chunk`. They share its memory. */
+export function parseRecords(chunk: Buffer): LogEntry[] {
+  const heads = new HeadParser();
+  const entries: LogEntry[] = [];
+  for (let at = 0, end = 0; at < chunk.length; at = end + 1) {
+    end = chunk.indexOf(newline, at);
+    if (end < 0) break;
+    const head = heads.parse(chunk, at);
+    if (head === undefined) continue;
+    const data = chunk.subarray(at + head.length, head.isEnd ? end + 1 : end);
+    entries.push({ atMs: head.atMs, nanos: head.nanos, stream: head.stream, data });
+  }
+  return entries;
 }
 
 /** Splits a stream of bytes into lines without their newlines. An incomplete line is kept for the next call. */
@@ -60,4 +77,27 @@ export class LineSplitter {
     this.#rest = Buffer.from(all.subarray(from));
     return lines;
   }
+}
+
+function shapeOf(start: string): HeadShape | undefined {
+  const [text, second, fraction = "", zone, name, tag] = headPattern.exec(start) ?? [];
+  const secondMs = Date.parse(`${second}${zone}`);
+  if (text === undefined || Number.isNaN(secondMs)) return undefined;
+  const stream = name === "out" ? "stdout" : "stderr";
+  return { text, fractionEnd: fractionAt + fraction.length, secondMs, stream, isEnd: tag === "F" };
+}
+
+/** Undefined if the record has another shape. Several times faster than the pattern. */
+function headOfShape(shape: HeadShape, bytes: Buffer, offset: number): RecordHead | undefined {
+  const { text, fractionEnd, secondMs, stream, isEnd } = shape;
+  let nanos = 0;
+  for (let at = 0; at < text.length; at += 1) {
+    const byte = bytes[offset + at] ?? 0;
+    if (at < fractionAt || at >= fractionEnd) {
+      if (byte !== text.charCodeAt(at)) return undefined;
+    } else if (byte < digitZero || byte > digitZero + 9) return undefined;
+    else nanos = 10 * nanos + byte - digitZero;
+  }
+  for (let digits = fractionEnd - fractionAt; digits < 9; digits += 1) nanos *= 10;
+  return { atMs: secondMs + Math.floor(nanos / 1e6), nanos, stream, isEnd, length: text.length };
 }

@@ -1,9 +1,8 @@
 import { fstat, read } from "node:fs";
 import { promisify } from "node:util";
-import { type LogEntry, parseLogLine } from "./log-parser.ts";
+import { HeadParser, headLengthMax, type RecordHead } from "./log-parser.ts";
 
 const chunkBytes = 64 * 1024;
-const newline = 0x0a;
 
 /** An offset in one of the files of a log, which is given by its index. */
 export interface LogPosition {
@@ -19,59 +18,59 @@ export interface LogPosition {
 export async function findTail(
   fds: readonly number[],
   count: number,
-  isWanted: (entry: LogEntry) => boolean,
+  isWanted: (head: RecordHead) => boolean,
 ): Promise<LogPosition> {
   let found = 0;
   let start: LogPosition | undefined;
   let end: LogPosition | undefined;
-  for await (const { line, file, offset } of logBackward(fds)) {
-    end ??= { file, offset: offset + line.length + 1 };
-    if (count === 0) return end;
-    const entry = parseLogLine(line);
-    if (entry === undefined || !isWanted(entry)) continue;
-    if (entry.data.at(-1) === newline) {
-      if (found === count) break;
-      found += 1;
+  for (const [file, fd] of [...fds.entries()].reverse()) {
+    for await (const records of recordsBackward(fd)) {
+      for (const { head, offset, endOffset } of records) {
+        end ??= { file, offset: endOffset };
+        if (count === 0) return end;
+        if (head === undefined || !isWanted(head)) continue;
+        if (head.isEnd) {
+          if (found === count) return start ?? end;
+          found += 1;
+        }
+        // An entry without a newline belongs to the line that a later entry completes, or will complete.
+        start = { file, offset };
+      }
     }
-    // An entry without a newline belongs to the line that a later entry completes, or will complete.
-    start = { file, offset };
   }
   return start ?? end ?? { file: 0, offset: 0 };
 }
 
-async function* logBackward(
-  fds: readonly number[],
-): AsyncGenerator<LogPosition & { readonly line: Buffer }> {
-  for (const [file, fd] of [...fds.entries()].reverse()) {
-    const { size } = await promisify(fstat)(fd);
-    for await (const found of linesBackward(fd, size)) yield { ...found, file };
-  }
+interface FoundRecord {
+  /** Undefined if the record is damaged. */
+  readonly head: RecordHead | undefined;
+  readonly offset: number;
+  readonly endOffset: number;
 }
 
-/** The complete lines of a file in reverse order, without their newlines. */
-async function* linesBackward(
-  fd: number,
-  size: number,
-): AsyncGenerator<{ readonly line: Buffer; readonly offset: number }, void, void> {
-  let position = size;
-  // The end of a line whose beginning has not been read yet; undefined until the last newline is found.
-  let rest: Buffer | undefined;
-  while (position > 0) {
+/** The complete records of a file in reverse order, one chunk at a time. */
+async function* recordsBackward(fd: number): AsyncGenerator<FoundRecord[], void, void> {
+  const heads = new HeadParser();
+  // A chunk overlaps the next one, for the head of a record that begins at its end.
+  const buffer = Buffer.allocUnsafe(chunkBytes + headLengthMax);
+  let endOffset: number | undefined;
+  for (let { size: position } = await promisify(fstat)(fd); position > 0;) {
     const length = Math.min(chunkBytes, position);
     position -= length;
-    const chunk = Buffer.alloc(length);
-    await promisify(read)(fd, chunk, 0, length, position);
-    let end = length;
-    for (;;) {
-      const lineBreak = end === 0 ? -1 : chunk.lastIndexOf(newline, end - 1);
-      if (lineBreak < 0) break;
-      const head = chunk.subarray(lineBreak + 1, end);
-      if (rest !== undefined)
-        yield { line: Buffer.concat([head, rest]), offset: position + lineBreak + 1 };
-      rest = Buffer.alloc(0);
-      end = lineBreak;
+    const { bytesRead } = await promisify(read)(fd, buffer, 0, length + headLengthMax, position);
+    const chunk = buffer.subarray(0, bytesRead);
+    const records: FoundRecord[] = [];
+    const addRecordAt = (at: number): void => {
+      const offset = position + at;
+      if (endOffset !== undefined)
+        records.push({ head: heads.parse(chunk, at), offset, endOffset });
+      endOffset = offset;
+    };
+    for (let at = chunk.lastIndexOf(0x0a, length - 1); at >= 0;) {
+      addRecordAt(at + 1);
+      at = at === 0 ? -1 : chunk.lastIndexOf(0x0a, at - 1);
     }
-    if (rest !== undefined) rest = Buffer.concat([chunk.subarray(0, end), rest]);
+    if (position === 0) addRecordAt(0);
+    yield records;
   }
-  if (rest !== undefined) yield { line: rest, offset: 0 };
 }

@@ -1,5 +1,6 @@
+import type { LogSource } from "./log-files.ts";
 import type { LogEntry } from "./log-parser.ts";
-import { type LogOptions, type LogSource, readLog } from "./log-reader.ts";
+import { type LogOptions, readLog } from "./log-reader.ts";
 import type { ChunkFilter } from "./search/filter-chunk.ts";
 import { searchLog } from "./search/search-log.ts";
 
@@ -19,8 +20,21 @@ export interface LineOptions extends LogOptions {
 export class LineJoiner {
   readonly #partialLines = new Map<LogEntry["stream"], LogEntry>();
 
+  /** Returns the lines that the entries complete. */
+  pushAll(entries: readonly LogEntry[]): LogEntry[] {
+    const lines: LogEntry[] = [];
+    for (const entry of entries) {
+      const { data } = entry;
+      const isWhole = data.length <= lineBytesMax && data[data.length - 1] === newline;
+      if (isWhole && this.#partialLines.size === 0) lines.push(entry);
+      else lines.push(...this.push(entry));
+    }
+    return lines;
+  }
+
   /** Returns the lines that `entry` completes. */
   push(entry: LogEntry): LogEntry[] {
+    if (entry.isNotice) return [...this.#endAtGap(), entry];
     const start = this.#partialLines.get(entry.stream);
     this.#partialLines.delete(entry.stream);
     const first = start ?? entry;
@@ -41,6 +55,13 @@ export class LineJoiner {
   unfinished(): LogEntry[] {
     return [...this.#partialLines.values()];
   }
+
+  // What follows a gap does not continue the lines before it.
+  #endAtGap(): LogEntry[] {
+    const lines = this.unfinished();
+    this.#partialLines.clear();
+    return lines.map((line) => ({ ...line, data: Buffer.concat([line.data, Buffer.of(newline)]) }));
+  }
 }
 
 /** Like `readLog`, but with whole lines. Those that are unfinished at the end come last. */
@@ -48,15 +69,18 @@ export async function* readLines(
   source: LogSource,
   // `sinceMs` is applied after joining, because filtering entries could cut a line in two.
   { sinceMs = Number.NEGATIVE_INFINITY, search, ...options }: LineOptions,
-): AsyncGenerator<LogEntry, void, void> {
-  const entries = search
+): AsyncGenerator<LogEntry[], void, void> {
+  const batches = search
     ? searchLog(source, { ...options, sinceMs }, search)
     : readLog(source, options);
   // Do not split long matching lines, since the other parts would look like false matches.
-  if (search?.hasPattern) return yield* entries;
+  if (search?.hasPattern) return yield* batches;
   const joiner = new LineJoiner();
-  for await (const entry of entries) {
-    for (const line of joiner.push(entry)) if (line.atMs >= sinceMs) yield line;
+  const isInRange = ({ atMs }: LogEntry) => atMs >= sinceMs;
+  for await (const entries of batches) {
+    const lines = joiner.pushAll(entries).filter(isInRange);
+    if (lines.length > 0) yield lines;
   }
-  yield* joiner.unfinished().filter(({ atMs }) => atMs >= sinceMs);
+  const unfinished = joiner.unfinished().filter(isInRange);
+  if (unfinished.length > 0) yield unfinished;
 }

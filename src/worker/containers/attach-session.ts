@@ -37,13 +37,16 @@ export async function openAttachOutput(
   const stderr = new PassThrough();
   const path = deps.runtime.reusable.logPath(id);
   const start = logs ? {} : { fromByte: await sizeOf(path) };
-  const entries = deps.runtime.logs(id, { follow, ...start, signal }, ended);
+  const { tty } = deps.runtime.spec(id);
+  const batches = deps.runtime.logs(id, { follow, ...start, signal }, ended);
   const pump = async (): Promise<void> => {
     try {
-      for await (const { stream, data } of entries) {
-        const target = stream === "stderr" ? stderr : stdout;
-        if (target.destroyed) continue;
-        if (!target.write(data)) await Promise.race([once(target, "drain"), once(target, "close")]);
+      for await (const entries of batches) {
+        for (const { stream, data } of entries) {
+          const target = stream === "stderr" && !tty ? stderr : stdout;
+          if (target.destroyed || target.write(data)) continue;
+          await Promise.race([once(target, "drain"), once(target, "close")]);
+        }
       }
     } catch (error) {
       if (!signal.aborted) {

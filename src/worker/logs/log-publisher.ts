@@ -1,7 +1,6 @@
 import { type Clock, sleep } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
-import type { LogMessageInput } from "../../gen/skep/LogMessage.ts";
 import type { PublishLogsMessageInput } from "../../gen/skep/PublishLogsMessage.ts";
 import type { PublishLogsResponse } from "../../gen/skep/PublishLogsResponse.ts";
 import type { SubscriptionMessage } from "../../gen/skep/SubscriptionMessage.ts";
@@ -17,23 +16,22 @@ import type { LineOptions } from "../../runtime/logs/whole-lines.ts";
 import type { HealthProbe } from "../executor/health-watch.ts";
 import type { RetainedLog } from "./expiry.ts";
 import { healthLines } from "./health-lines.ts";
+import { logPushes } from "./log-messages.ts";
 import type { RetainedLogs } from "./retained-logs.ts";
 
 const retryMs = 500;
 const newTaskPollMs = 250;
-const messagesPerPushMax = 100;
-const bytesPerPushMax = 256 * 1024;
 /** The leader gives up on nodes that are silent for ten seconds. */
 const keepaliveMs = 2_000;
 
 type Upload = UploadCall<PublishLogsMessageInput, PublishLogsResponse>;
 type Source = Pick<LogOwner, "serviceId" | "taskId" | "taskName">;
-type Read = (options: LineOptions) => AsyncIterable<LogEntry> | Iterable<LogEntry>;
+type Read = (options: LineOptions) => AsyncIterable<LogEntry[]> | Iterable<LogEntry[]>;
 /** Sends one log, and resolves with the number of its lines that count for `tail`. */
 type Send = (source: Source, read: Read) => Promise<number>;
 
 export interface AccessLogs {
-  read(serviceId: string, options: LineOptions): AsyncIterable<LogEntry>;
+  read(serviceId: string, options: LineOptions): AsyncIterable<LogEntry[]>;
 }
 
 export interface LogPublisherDeps {
@@ -217,7 +215,7 @@ export class LogPublisher {
   async #sendFailedChecks(taskIds: readonly string[], send: Send): Promise<void> {
     for (const task of this.#deps.tasks().filter(({ id }) => taskIds.includes(id))) {
       const failed = this.#deps.failedCheckOf?.(containerIdOf(task.id));
-      if (failed) await send(logOwnerOf(task), () => healthLines(failed));
+      if (failed) await send(logOwnerOf(task), () => [healthLines(failed)]);
     }
   }
 
@@ -254,7 +252,7 @@ export class LogPublisher {
     signal: AbortSignal,
   ): Promise<number> {
     const streams = options?.streams ?? [];
-    const entries = read({
+    const batches = read({
       follow: options?.follow ?? false,
       ...(options !== null && options.tail >= 0 ? { tail: options.tail } : {}),
       ...(options?.since ? { sinceMs: timestampMs(options.since) } : {}),
@@ -265,28 +263,11 @@ export class LogPublisher {
     });
     const context = { serviceId, nodeId: this.#deps.nodeId, taskId, taskName };
     let count = 0;
-    let bytes = 0;
-    let batch: LogMessageInput[] = [];
-    const flush = async (): Promise<void> => {
-      const messages = batch;
-      batch = [];
-      bytes = 0;
-      if (messages.length > 0) await upload.write({ subscriptionId: id, messages });
-    };
-    for await (const { atMs, nanos, stream, data, isContext } of entries) {
-      if (!isContext) count += 1;
-      bytes += data.length;
-      batch.push({
-        context,
-        timestamp: { seconds: Math.floor(atMs / 1000), nanos },
-        stream: stream === "stdout" ? "STDOUT" : "STDERR",
-        data: Buffer.from(data),
-        ...(isContext && { isContext }),
-      });
-      const isFull = batch.length >= messagesPerPushMax || bytes >= bytesPerPushMax;
-      if (isFull || options?.follow === true) await flush();
+    for await (const lines of batches) {
+      for (const { isContext, isNotice } of lines) if (!isContext && !isNotice) count += 1;
+      for (const messages of logPushes(lines, context, options?.takesBatches === true))
+        await upload.write({ subscriptionId: id, messages });
     }
-    await flush();
     return count;
   }
 }

@@ -103,9 +103,9 @@ export class RetainedLogs {
   }
 
   /** A log that has expired meanwhile has no lines. */
-  read(owner: LogOwner, options: LineOptions): AsyncIterable<LogEntry> {
+  read(owner: LogOwner, options: LineOptions): AsyncIterable<LogEntry[]> {
     const path = join(this.#folderOf(owner), logFile);
-    const source = { path, ended: Promise.resolve(), clock: this.#deps.clock, onLost() {} };
+    const source = { path, ended: Promise.resolve(), clock: this.#deps.clock };
     return readLines(source, { ...options, follow: false });
   }
 

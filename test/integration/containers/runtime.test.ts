@@ -14,6 +14,7 @@ import { ContainerRuntime } from "../../../src/runtime/container-runtime.ts";
 import type { ContainerSpec, ExecSpec } from "../../../src/runtime/container-spec.ts";
 import { plainSpec } from "../../support/images/oci-fixtures.ts";
 import { writeTestRootfs } from "../../support/images/test-image.ts";
+import { oneByOne } from "../../support/one-by-one.ts";
 
 describe("container runtime with runc and conmon", function () {
   this.timeout(60_000);
@@ -61,7 +62,7 @@ describe("container runtime with runc and conmon", function () {
 
   const outputOf = async (id: string): Promise<string> => {
     const chunks: Uint8Array[] = [];
-    for await (const entry of runtime.logs(id, { follow: true })) chunks.push(entry.data);
+    for await (const entry of oneByOne(runtime.logs(id, { follow: true }))) chunks.push(entry.data);
     return Buffer.concat(chunks).toString();
   };
 
@@ -209,7 +210,7 @@ describe("container runtime with runc and conmon", function () {
     input.end("two\n");
     assert.equal(await outputOf("cat"), "one\ntwo\ndone\n");
     const tail: string[] = [];
-    for await (const entry of runtime.logs("cat", { tail: 1, stdout: true })) {
+    for await (const entry of oneByOne(runtime.logs("cat", { tail: 1, stdout: true }))) {
       tail.push(Buffer.from(entry.data).toString());
     }
     assert.deepEqual(tail, ["two\n"]);
@@ -225,7 +226,7 @@ describe("container runtime with runc and conmon", function () {
     await runtime.start("full");
     const input = runtime.attachInput("full");
     const path = join(root, "data/containers/full/container.log");
-    const log = runtime.logs("full", { follow: true });
+    const log = oneByOne(runtime.logs("full", { follow: true }));
     const got: Uint8Array[] = [];
     for (const round of [1, 2, 3, 4, 5]) {
       input.write(`${round}\n`);

@@ -226,11 +226,10 @@ export class FakeBackend implements Backend {
     for (const task of this.cluster.tasks.values()) {
       if (signal.aborted || (serviceIds.length > 0 && !serviceIds.includes(task.serviceId)))
         continue;
+      const data = Buffer.from(`hello from ${task.slot}\n`);
       yield {
         context: { serviceId: task.serviceId, nodeId: task.nodeId, taskId: task.id },
-        timestamp: { seconds: 1_700_000_000, nanos: 5 },
-        stream: "STDOUT" as const,
-        data: Buffer.from(`hello from ${task.slot}\n`),
+        lines: [{ atMs: 1_700_000_000_000, nanos: 5, stream: "stdout" as const, data }],
       };
     }
   }

@@ -23,13 +23,15 @@ export function fakeContainers(
   return {
     list: async () => containers,
     logs: async function* () {
-      yield {
-        atMs: 1_700_000_000_123,
-        nanos: 123_456_789,
-        stream: "stdout",
-        data: Buffer.from("hello\n"),
-      };
-      yield { atMs: 1_700_000_001_000, nanos: 0, stream: "stderr", data: Buffer.from("oops\n") };
+      yield [
+        {
+          atMs: 1_700_000_000_123,
+          nanos: 123_456_789,
+          stream: "stdout",
+          data: Buffer.from("hello\n"),
+        },
+        { atMs: 1_700_000_001_000, nanos: 0, stream: "stderr", data: Buffer.from("oops\n") },
+      ];
     },
     top: async () => ({ titles: ["PID", "CMD"], processes: [["42", "sleep 1000"]] }),
     stats: async () => sampleStats(clock.now()),

@@ -53,12 +53,13 @@ describe("merged logs", () => {
   };
 
   it("are sorted beyond the limit of memory, with equal times in their order", async () => {
-    const lines = Array.from({ length: 500 }, (_, at) =>
+    const lines = Array.from({ length: 5000 }, (_, at) =>
       line((at * 7) % 31, "a", `${at}\u2028ä\r`),
     );
-    const got = await Readable.from(sortedByTime(Readable.from(lines), 20_000)).toArray();
+    // Each run has several batches, and equal times on both sides of their borders.
+    const sorted = sortedByTime(Readable.from(lines.map((one) => [one])), 400_000);
     assert.deepEqual(
-      got,
+      (await Array.fromAsync(sorted)).flat(),
       lines.toSorted((a, b) => Date.parse(a.Time) - Date.parse(b.Time)),
     );
   });

@@ -3,7 +3,8 @@ import { Readable } from "node:stream";
 import type { TaskJson } from "../../../src/api/wire/task.ts";
 import { elapsedInWords } from "../../../src/base/elapsed.ts";
 import { formatBytes } from "../../../src/base/size.ts";
-import { addTaskPrefix, inTimeOrder } from "../../../src/cli/output/logs.ts";
+import { inTimeOrder } from "../../../src/cli/output/logs.ts";
+import { TaskLabels } from "../../../src/cli/output/task-labels.ts";
 import { taskNotes, taskRows } from "../../../src/cli/output/tasks.ts";
 import { sourceLabel } from "../../../src/cli/service/logs.ts";
 import { filterQuery } from "../../../src/cli/session.ts";
@@ -252,23 +253,23 @@ describe("logs", () => {
   describe("in order of time", () => {
     const line = (time: string, text = "x") => ({
       stream: "stdout" as const,
-      data: Buffer.from(`${time} ${text}`),
+      text: `${time} ${text}`,
     });
-    const orderOf = async (lines: AsyncIterable<ReturnType<typeof line>>, bytesMax = 1000) => {
+    const orderOf = async (lines: AsyncIterable<ReturnType<typeof line>[]>, bytesMax = 1000) => {
       const seen: string[] = [];
       try {
-        for await (const { data } of inTimeOrder(lines, bytesMax)) seen.push(data.toString());
+        for await (const batch of inTimeOrder(lines, bytesMax))
+          seen.push(...batch.map(({ text }) => text));
       } catch (error) {
         seen.push(String(error));
       }
       return seen;
     };
     async function* given(...lines: ReturnType<typeof line>[]) {
-      yield* lines;
+      yield* lines.map((one) => [one]);
     }
     async function* broken() {
-      yield line("2");
-      yield line("1");
+      yield [line("2"), line("1")];
       throw new Error("gone");
     }
 
@@ -297,8 +298,8 @@ describe("logs", () => {
     map.get("com.docker.swarm.task.id") ?? "?";
   const plain = { timestamps: false, details: false };
   const timed = { timestamps: true, details: false };
-  const labelled = async (line: string, options: typeof plain) =>
-    String(await addTaskPrefix(Buffer.from(line), options, prefix));
+  const labelled = (line: string, options: typeof plain) =>
+    new TaskLabels(options, prefix).add(line);
 
   it("shows the attributes of the logging driver only on request", async () => {
     const line = `${details},color=red hi\n`;

@@ -14,6 +14,7 @@ import type { LogEntry } from "../../../src/runtime/logs/log-parser.ts";
 import { type LogOptions, readLog } from "../../../src/runtime/logs/log-reader.ts";
 import { FakeClock, settle } from "../../support/fakes/fake-clock.ts";
 import { tempFolder } from "../../support/folders.ts";
+import { oneByOne } from "../../support/one-by-one.ts";
 
 describe("reading a log that is replaced when it is full", () => {
   const root = tempFolder("log");
@@ -48,8 +49,7 @@ describe("reading a log that is replaced when it is full", () => {
   };
 
   const open = (options: LogOptions) => {
-    const onLost = () => assert.fail("nothing was to be lost");
-    const log = readLog({ path, ended, clock: new FakeClock(), onLost }, options);
+    const log = oneByOne(readLog({ path, ended, clock: new FakeClock() }, options));
     logs.push(log);
     return log;
   };
@@ -79,6 +79,16 @@ describe("reading a log that is replaced when it is full", () => {
     end();
     rmSync(folder, { recursive: true });
     assert.deepEqual(await restOf(log), ["b\n", "c\n", "d\n", "e\n"]);
+  });
+
+  it("tells of a file that was replaced before it could be opened", async () => {
+    writeFileSync(path, lines("a"));
+    const log = open({ follow: true });
+    assert.equal(await nextText(log), "a\n");
+    for (const text of ["b", "c"]) replace(lines(text));
+    await settle();
+    end();
+    assert.match((await restOf(log)).join(""), /^skep: parts of this log are missing.*\nc\n$/);
   });
 
   it("reads a log that is created later, and the files that replace it", async () => {

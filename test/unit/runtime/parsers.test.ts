@@ -11,7 +11,7 @@ import {
 import { parseProcStat } from "../../../src/runtime/container/process-identity.ts";
 import { FolderLayout, validateContainerId } from "../../../src/runtime/container-paths.ts";
 import { parseLimits } from "../../../src/runtime/host-info.ts";
-import { LineSplitter, parseLogLine, parseLogTime } from "../../../src/runtime/logs/log-parser.ts";
+import { LineSplitter, parseRecords } from "../../../src/runtime/logs/log-parser.ts";
 import { matchesLogOptions } from "../../../src/runtime/logs/log-reader.ts";
 import { overlayOptions } from "../../../src/runtime/rootfs/mount-overlay.ts";
 
@@ -29,7 +29,7 @@ describe("log lines", () => {
   ];
   for (const { name, line, want } of table) {
     it(name, () => {
-      const got = parseLogLine(Buffer.from(line));
+      const [got] = parseRecords(Buffer.from(`${line}\n`));
       const text = got === undefined ? undefined : [got.stream, Buffer.from(got.data).toString()];
       assert.deepEqual(text, want);
       if (got !== undefined) assert.deepEqual([got.atMs, got.nanos], [atMs, 797810109]);
@@ -37,11 +37,15 @@ describe("log lines", () => {
   }
 
   it("parses other time zones and fewer digits", () => {
-    assert.deepEqual(parseLogTime("1970-01-01T02:00:00.5+02:00"), {
-      atMs: 500,
-      nanos: 500_000_000,
-    });
-    assert.equal(parseLogTime("1970-01-01"), undefined);
+    const times = ["02:00:00.5+02:00", "02:00:00.25Z", "99:00:00.5Z"];
+    const log = Buffer.from(times.map((time) => `1970-01-01T${time} stdout F hi\n`).join(""));
+    assert.deepEqual(
+      parseRecords(log).map(({ atMs, nanos }) => [atMs, nanos]),
+      [
+        [500, 500_000_000],
+        [7_200_250, 250_000_000],
+      ],
+    );
   });
 
   it("give the same lines for all chunk sizes", async () => {

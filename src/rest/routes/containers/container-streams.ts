@@ -10,8 +10,9 @@ import { badRequest } from "../../http/http-error.ts";
 import { queryFlag, queryInteger, queryStreams, queryTail, queryTimeMs } from "../../http/query.ts";
 import { empty, type Reply, stream } from "../../http/reply.ts";
 import { param, type RestContext, type RestRequest } from "../../http/request.ts";
-import { frame, logTimestamp, outputType, withErrorLine } from "../../streams.ts";
+import { frame, outputType, withErrorLine } from "../../streams.ts";
 import { statsJson } from "../../translate/containers/stats.ts";
+import { formatLines } from "../log-format.ts";
 import { readLogSearch } from "../log-search.ts";
 import { emitContainerEvent } from "./container-event.ts";
 import { serveStdio } from "./serve-stdio.ts";
@@ -118,17 +119,11 @@ export function terminalSize(request: RestRequest): { height: number; width: num
 }
 
 async function* formatEntries(
-  entries: AsyncIterable<ContainerLogEntry>,
+  batches: AsyncIterable<readonly ContainerLogEntry[]>,
   timestamps: boolean,
   raw: boolean,
 ): AsyncGenerator<Uint8Array, void, void> {
-  for await (const entry of entries) {
-    const seconds = Math.floor(entry.atMs / 1000);
-    const line = timestamps
-      ? Buffer.concat([Buffer.from(`${logTimestamp(seconds, entry.nanos)} `), entry.data])
-      : entry.data;
-    yield raw ? line : frame(entry.stream, line);
-  }
+  for await (const lines of batches) yield formatLines(lines, { timestamps, raw });
 }
 
 async function* sampleStats(

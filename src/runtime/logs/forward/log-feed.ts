@@ -1,7 +1,7 @@
 import { closeSync, fstatSync, read, readSync, statSync } from "node:fs";
 import { promisify } from "node:util";
 import { openIfThere } from "../log-files.ts";
-import { LineSplitter, type LogEntry, parseLogLine } from "../log-parser.ts";
+import { type LogEntry, parseRecords } from "../log-parser.ts";
 import { listRotatedFiles } from "../rotated-files.ts";
 import { LineJoiner } from "../whole-lines.ts";
 
@@ -88,8 +88,7 @@ export class LogFeed {
     const isFull = chunk.length === chunkBytes;
     const joiner = new LineJoiner();
     for (const part of begun) joiner.push({ ...part, data: Buffer.from(part.data, "base64") });
-    const entries = new LineSplitter().push(chunk).flatMap((line) => parseLogLine(line) ?? []);
-    const lines = entries.flatMap((entry) => joiner.push(entry));
+    const lines = joiner.pushAll(parseRecords(chunk));
     const hasMore = isFull || next !== undefined;
     const unfinished = joiner.unfinished();
     if (!hasMore) this.#lastStamp = stamp;
@@ -121,6 +120,8 @@ export class LogFeed {
 
   /** Goes back to the last confirmation. */
   rewind(): void {
+    // While the receiver stays away, a deleted file would take disk space beyond the log's limit.
+    if (this.#wasRewound) this.close();
     this.#wasRewound = true;
     if (this.#position !== this.#confirmed) this.#lastStamp = undefined;
     this.#position = this.#confirmed;

@@ -4,8 +4,9 @@ import { retry } from "../../../base/async/retry.ts";
 import type { Timer } from "../../../base/clock.ts";
 import { errorMessage } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
+import type { LogSource } from "../log-files.ts";
 import type { LogEntry } from "../log-parser.ts";
-import { type LogSource, readLog } from "../log-reader.ts";
+import { readLog } from "../log-reader.ts";
 import { LineJoiner } from "../whole-lines.ts";
 import { LogCursor } from "./log-cursor.ts";
 import type { LogTarget } from "./log-target.ts";
@@ -62,15 +63,19 @@ export class LogForwarder {
     const deliver = async (lines: readonly LogEntry[]): Promise<void> => {
       for (const line of lines) await this.#deliver(this.#target.message(line));
     };
+    const forward = async (entry: LogEntry): Promise<void> => {
+      if (entry.isNotice) return await deliver(joiner.push(entry));
+      // After a restart the log is read from its beginning. Entries that were forwarded before still go through the
+      // joiner, because they may begin a line that is not complete yet. Only a "flush", at the container's exit, has
+      // sent such unfinished lines.
+      const lines = this.#cursor.wasFlushed(entry) ? [] : joiner.push(entry);
+      if (!this.#cursor.wasForwarded(entry)) await deliver(lines);
+      this.#cursor.advance(entry);
+      this.#saveTimer ??= this.#source.clock.setTimer(saveMs, () => this.#save());
+    };
     try {
-      for await (const entry of readLog(this.#source, { follow: true, signal })) {
-        // After a restart the log is read from its beginning. Entries that were forwarded before still go through the
-        // joiner, because they may begin a line that is not complete yet. Only a "flush", at the container's exit, has
-        // sent such unfinished lines.
-        const lines = this.#cursor.wasFlushed(entry) ? [] : joiner.push(entry);
-        if (!this.#cursor.wasForwarded(entry)) await deliver(lines);
-        this.#cursor.advance(entry);
-        this.#saveTimer ??= this.#source.clock.setTimer(saveMs, () => this.#save());
+      for await (const entries of readLog(this.#source, { follow: true, signal })) {
+        for (const entry of entries) await forward(entry);
       }
       signal.throwIfAborted();
       await deliver(joiner.unfinished());

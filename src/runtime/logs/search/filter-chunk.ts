@@ -1,6 +1,6 @@
 import { isAscii } from "node:buffer";
 import type { MatchContext } from "../../../api/syntax/log-pattern.ts";
-import type { LogEntry } from "../log-parser.ts";
+import { HeadParser, type LogEntry } from "../log-parser.ts";
 import type { ChunkBuffers } from "./chunk-buffers.ts";
 import { admitLine, type ContextWindow, emptyWindow } from "./context-window.ts";
 
@@ -8,11 +8,6 @@ import { admitLine, type ContextWindow, emptyWindow } from "./context-window.ts"
 const lineBytesMax = 2 ** 20;
 /** The overlap between consecutive parts, so that a match across the boundary is found. */
 const overlapBytes = 4096;
-/**
- * The start of a record in conmon's format. Groups: time, fraction, zone, stream, and "F" (ends a line) or "P"
- * (partial).
- */
-const recordHeader = /(.{19})\.(\d{1,9})(Z|[+-]\d\d:\d\d) std(out|err) ([FP]) /y;
 /** Finds partial records, which must never be skipped, since a match may span several of them. */
 const partialRecordTag = /P /g;
 
@@ -101,7 +96,8 @@ export function filterChunk(job: ChunkFilterJob, pattern?: Pattern): ChunkFilter
     return found;
   }
   const isAsciiOnly = isAscii(chunk);
-  const text = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length).toString("latin1");
+  const records = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
+  const text = records.toString("latin1");
   const nextCandidate = prefilters && candidateFinder(text, [partialRecordTag, ...prefilters]);
   const skipToCandidate = (offset: number): number => {
     // While a line is unfinished, any record may continue it, so none can be skipped.
@@ -112,7 +108,7 @@ export function filterChunk(job: ChunkFilterJob, pattern?: Pattern): ChunkFilter
     if (window.afterLeft > 0 || streams.length < 2) return offset;
     return recordsBefore(text, nextCandidate(offset), context.before, offset);
   };
-  forEachRecord(text, skipToCandidate, (part, isEnd) => {
+  forEachRecord(records, text, skipToCandidate, (part, isEnd) => {
     const start = found.partialLines[part.stream];
     const line = start ? { ...start, bytes: start.bytes + part.bytes } : part;
     found.partialLines[part.stream] = isEnd ? undefined : line;
@@ -157,29 +153,22 @@ function candidateFinder(text: string, prefilters: readonly RegExp[]): (offset: 
   };
 }
 
-// Unlike `parseLogLine`, this makes no buffers, and parses a date only once for each second. Damaged records are skipped.
+// Unlike `parseRecords`, this makes no buffers. Damaged records are skipped.
 function forEachRecord(
+  chunk: Buffer,
   text: string,
   skipToCandidate: (offset: number) => number,
   onRecord: (part: Line, isEnd: boolean) => void,
 ): void {
-  const head = new RegExp(recordHeader);
-  let second = "";
-  let secondMs = Number.NaN;
+  const heads = new HeadParser();
   for (let nextRecordAt = 0; ;) {
     const offset = skipToCandidate(nextRecordAt);
     const end = text.indexOf("\n", offset);
     if (end < 0) return;
     nextRecordAt = end + 1;
-    head.lastIndex = offset;
-    const fields = head.exec(text);
-    if (fields === null) continue;
-    const { 1: time = "", 2: fraction = "", 3: zone, 4: name, 5: tag } = fields;
-    if (time !== second) [second, secondMs] = [time, Date.parse(time + zone)];
-    if (Number.isNaN(secondMs)) continue;
-    const nanos = Number(fraction.padEnd(9, "0"));
-    const stream = name === "out" ? "stdout" : "stderr";
-    const bytes = text.slice(head.lastIndex, end);
-    onRecord({ atMs: secondMs + Math.floor(nanos / 1e6), nanos, stream, bytes }, tag === "F");
+    const head = heads.parse(chunk, offset);
+    if (head === undefined) continue;
+    const { atMs, nanos, stream } = head;
+    onRecord({ atMs, nanos, stream, bytes: text.slice(offset + head.length, end) }, head.isEnd);
   }
 }

@@ -1,10 +1,7 @@
-import { read } from "node:fs";
-import { promisify } from "node:util";
 import { streamChunkBytes } from "../../../base/young-garbage.ts";
-import { LogFiles } from "../log-files.ts";
+import { LogFiles, type LogSource } from "../log-files.ts";
 import type { LogEntry } from "../log-parser.ts";
-import { ChangeSignal, type LogOptions, type LogSource } from "../log-reader.ts";
-import { findTail } from "../log-tail.ts";
+import { ChangeSignal, type LogOptions } from "../log-reader.ts";
 import { type ContextWindow, emptyWindow } from "./context-window.ts";
 import type {
   ChunkFilter,
@@ -16,13 +13,11 @@ import type {
 
 /** For `tail`, a position is not checkpointed if it carries a longer partial line. The previous checkpoint is used. */
 const checkpointBytesMax = 1024;
-const readFrom = promisify(read);
 
 /** A position between two records, with the state needed to resume from it. */
 interface ScanPosition {
-  /** Undefined before the first file. */
-  readonly fd: number | undefined;
-  readonly offset: number;
+  /** A position of `LogFiles`. */
+  readonly at: number;
   readonly partialLines: PartialLines;
   readonly window: ContextWindow<Line>;
 }
@@ -33,19 +28,18 @@ interface Segment {
   count: number;
 }
 
-/** Yields the lines that match the pattern and time range. `tail` counts only matching lines. */
+/** Yields, in batches, the lines that match the pattern and time range. `tail` counts only matching lines. */
 export async function* searchLog(
   source: LogSource,
   options: LogOptions,
   filter: ChunkFilter,
-): AsyncGenerator<LogEntry, void, void> {
+): AsyncGenerator<LogEntry[], void, void> {
   const { follow, signal, tail, untilMs = Infinity } = options;
-  const files = new LogFiles(source.path, source.onLost);
-  const changes = follow ? new ChangeSignal(source, signal, () => files.openNewest()) : undefined;
+  const files = new LogFiles(source);
+  const changes = follow ? new ChangeSignal(source, signal, files) : undefined;
   const scan = new Scan(files, options, filter);
   try {
-    files.openNewest();
-    files.openRotated();
+    files.openAll();
     if (tail === 0) await scan.skipAll();
     else if (tail !== undefined && filter.context) await scan.seekLastMatches(tail, !follow);
     else if (tail !== undefined) yield* scan.lastMatches(tail, !follow);
@@ -56,7 +50,7 @@ export async function* searchLog(
       const isLast = changes === undefined || changes.ended || source.clock.now() > untilMs;
       if (follow) files.openNewest();
       yield* scan.toEnd();
-      if (isLast) return yield* await scan.unfinished();
+      if (isLast) return yield* scan.batchesOf(await scan.unfinished());
       await changes.next();
     }
   } finally {
@@ -72,13 +66,10 @@ class Scan {
   readonly #filter: ChunkFilter;
   readonly #criteria: Criteria;
   /** Held until the chunk's lines are consumed, so a slow client applies backpressure to all logs in the search. */
-  #buffer: Uint8Array | undefined;
-  #position: ScanPosition = {
-    fd: undefined,
-    offset: 0,
-    partialLines: { stdout: undefined, stderr: undefined },
-    window: emptyWindow(),
-  };
+  #buffer: Buffer | undefined;
+  #position = startAt(0);
+  /** The notices of gaps that the reader has not got yet. */
+  readonly #notices: LogEntry[] = [];
 
   constructor(files: LogFiles, options: LogOptions, filter: ChunkFilter) {
     const { sinceMs = -Infinity, untilMs = Infinity, stdout, stderr } = options;
@@ -95,44 +86,57 @@ class Scan {
   }
 
   async skipAll(): Promise<void> {
-    const { all } = this.#files;
-    const { file, offset } = await findTail(all, 0, () => true);
-    this.#position = { ...this.#position, fd: all[file], offset };
+    this.#position = startAt(await this.#files.findTail(0, () => true));
   }
 
-  async *toEnd(): AsyncGenerator<LogEntry> {
-    for (let found = await this.#step(false); found; found = await this.#step(false)) {
-      // Close the files before the one that is being read.
-      while (this.#files.all.indexOf(this.#position.fd ?? -1) > 0) this.#files.next();
-      for (const line of found.lines) yield entryOf(line);
+  async *toEnd(): AsyncGenerator<LogEntry[]> {
+    for (;;) {
+      this.#files.closeBefore(this.#position.at);
+      const found = await this.#step(false);
+      if (found === undefined) return;
+      yield* this.batchesOf(found.lines);
     }
   }
 
-  async unfinished(): Promise<LogEntry[]> {
-    return (await this.#filterChunk(undefined, false)).lines.map(entryOf);
+  async unfinished(): Promise<Line[]> {
+    return (await this.#filterChunk(undefined, false)).lines;
+  }
+
+  /** One batch with the pending notices and the lines, or none if it would be empty. */
+  batchesOf(lines: readonly Line[]): LogEntry[][] {
+    const batch = [...this.#notices.splice(0), ...lines.map(entryOf)];
+    return batch.length > 0 ? [batch] : [];
   }
 
   /**
    * Yields the last `count` matches without buffering them: one pass counts, a second rereads the relevant segments.
    */
-  async *lastMatches(count: number, withUnfinished: boolean): AsyncGenerator<LogEntry> {
+  async *lastMatches(count: number, withUnfinished: boolean): AsyncGenerator<LogEntry[]> {
     const { segments, total } = await this.#findLastSegments(count);
     const end = this.#position;
     const rest = withUnfinished ? (await this.unfinished()).slice(-count) : [];
     // The segments may hold more matches than requested. That many are dropped from the start.
     let surplus = Math.max(0, total + rest.length - count);
+    yield* this.batchesOf([]);
     for (const segment of segments) {
       this.#position = segment.from;
       for (let left = segment.count; left > 0;) {
-        const lines = (await this.#step(false))?.lines.slice(0, left);
-        if (lines === undefined) break;
-        yield* lines.slice(surplus).map(entryOf);
+        const found = await this.#step(false);
+        if (found === undefined) break;
+        if (this.#notices.length > 0) {
+          // The counts do not hold after a gap, so all later matches are yielded.
+          yield* this.batchesOf(found.lines);
+          yield* this.toEnd();
+          return yield* this.batchesOf(withUnfinished ? await this.unfinished() : []);
+        }
+        const lines = found.lines.slice(0, left);
+        yield* this.batchesOf(lines.slice(surplus));
         surplus = Math.max(0, surplus - lines.length);
         left -= lines.length;
       }
     }
     this.#position = end;
-    yield* rest;
+    yield* this.batchesOf(rest);
   }
 
   /** Moves to where reading on yields the last `count` matches. Their context may be in segments without a match. */
@@ -171,45 +175,30 @@ class Scan {
     this.release();
     const buffer = await this.#filter.buffers.acquire();
     this.#buffer = buffer;
-    for (;;) {
-      const { fd = -1, offset } = this.#position;
-      // Checked before reading: the end of a file is final only if the file had been replaced before.
-      const isNewest = fd === this.#files.newest;
-      const { bytesRead } = this.#files.all.includes(fd)
-        ? await readFrom(fd, buffer, 0, streamChunkBytes, offset)
-        : { bytesRead: 0 };
-      const completeBytes = buffer.subarray(0, bytesRead).lastIndexOf(0x0a) + 1;
-      if (completeBytes > 0 || bytesRead === streamChunkBytes) {
-        // Copy small chunks, because posting a subarray to the thread would clone the entire underlying buffer.
-        const isSmall = completeBytes < streamChunkBytes / 2;
-        const chunk = isSmall ? buffer.slice(0, completeBytes) : buffer.subarray(0, completeBytes);
-        const found = await this.#filterChunk(chunk, onlyCounts);
-        // Records are shorter than a chunk, so a full chunk without a newline is corrupt, and is skipped.
-        this.#position = {
-          fd,
-          offset: offset + (completeBytes || bytesRead),
-          partialLines: found.partialLines,
-          window: found.window,
-        };
-        if (found.count === 0 && bytesRead === streamChunkBytes) await this.#skipChunks(fd);
-        return found;
-      }
-      const { all } = this.#files;
-      if (isNewest || all.length === 0) break;
-      // Move on to the next file. If `fd` is not among the open files, as at the start, that is the oldest one.
-      this.#position = { ...this.#position, fd: all[all.indexOf(fd) + 1], offset: 0 };
+    const chunk = await this.#files.read(this.#position.at, streamChunkBytes, buffer);
+    if (chunk === undefined) return void this.release();
+    const { records, next, notice } = chunk;
+    if (notice) {
+      if (notice.atMs >= this.#criteria.sinceMs) this.#notices.push(notice);
+      this.#position = startAt(this.#position.at); // No line or context continues across a gap.
     }
-    this.release();
-    return undefined;
+    // Copy small chunks, because posting a subarray to the thread would clone the entire underlying buffer.
+    const isSmall = records.length < streamChunkBytes / 2;
+    const found = await this.#filterChunk(isSmall ? new Uint8Array(records) : records, onlyCounts);
+    this.#position = { at: next, partialLines: found.partialLines, window: found.window };
+    if (found.count === 0 && !isSmall) await this.#skipChunks();
+    return found;
   }
 
   /** Lets the search's thread read on by itself, since handing it a chunk takes longer than filtering one. */
-  async #skipChunks(fd: number): Promise<void> {
-    const { offset, partialLines } = this.#position;
-    if (partialLines.stdout || partialLines.stderr || !this.#files.all.includes(fd)) return;
+  async #skipChunks(): Promise<void> {
+    const { partialLines } = this.#position;
+    if (partialLines.stdout || partialLines.stderr) return;
     if (this.#filter.context) return; // The skipped lines may be the context of a match.
-    const skippedTo = await this.#filter.skipChunks({ ...this.#criteria, fd, offset });
-    this.#position = { ...this.#position, offset: skippedTo };
+    const at = await this.#files.skip(this.#position.at, (fd, offset) =>
+      this.#filter.skipChunks({ ...this.#criteria, fd, offset }),
+    );
+    this.#position = { ...this.#position, at };
   }
 
   #filterChunk(chunk: Uint8Array | undefined, onlyCounts: boolean): Promise<ChunkFilterResult> {
@@ -222,6 +211,10 @@ class Scan {
       onlyCounts,
     });
   }
+}
+
+function startAt(at: number): ScanPosition {
+  return { at, partialLines: { stdout: undefined, stderr: undefined }, window: emptyWindow() };
 }
 
 function entryOf({ atMs, nanos, stream, bytes, isContext }: Line): LogEntry {

@@ -22,8 +22,8 @@ const methods = {
     return filterChunk(job, compiled);
   },
   /**
-   * Returns only an offset, never data, because the daemon may close the descriptor meanwhile. `isReading[0]` is 1
-   * during each read.
+   * Returns only an offset, never data, because a cancelled search closes the descriptor. `isReading[0]` is 1 during
+   * each read.
    */
   skip({ pattern, job, isReading }: { pattern: string; job: SkipJob; isReading: Int32Array }) {
     compiled ??= compilePattern(pattern);

@@ -61,12 +61,13 @@ export class TeamWorld {
     const { cluster, node } = daemon.served;
     node.serviceLogs = ({ serviceIds, taskIds }) => {
       const idOf = (name: string) => this.#leader.view.byName("service", name)?.id ?? "";
+      const head = { atMs: 0, nanos: 0, stream: "stdout" };
       const lines = this.subjects
         .filter(
           ({ service, taskId }) => serviceIds.includes(idOf(service)) || taskIds.includes(taskId),
         )
-        .map(({ service }) => ({ data: Buffer.from(`line of ${service}\n`) }));
-      return Readable.from(lines);
+        .map(({ service }) => ({ ...head, data: Buffer.from(`line of ${service}\n`) }));
+      return Readable.from([{ context: null, lines }]);
     };
     const containers = this.#stopping(node.containers, /^(list|logs|top|stats|emit|written)/);
     const served = {

@@ -44,8 +44,8 @@ export class AccessLogFiles {
     });
   }
 
-  read(serviceId: string, options: LineOptions): AsyncIterable<LogEntry> {
-    const source = { path: this.pathOf(serviceId), clock: this.#deps.clock, onLost: () => {} };
+  read(serviceId: string, options: LineOptions): AsyncIterable<LogEntry[]> {
+    const source = { path: this.pathOf(serviceId), clock: this.#deps.clock };
     const never = new Promise<never>(() => {});
     return readLines({ ...source, ended: never }, options);
   }

@@ -6,6 +6,7 @@ import { parseAccessLine } from "../../../../../../src/platform/sites/worker/pro
 import { AccessLogFiles } from "../../../../../../src/platform/sites/worker/traffic/access-log-files.ts";
 import { FakeClock } from "../../../../../support/fakes/fake-clock.ts";
 import { tempFolder } from "../../../../../support/folders.ts";
+import { oneByOne } from "../../../../../support/one-by-one.ts";
 
 describe("a line of the access log", () => {
   for (const [given, want] of Object.entries({
@@ -29,7 +30,8 @@ describe("the files of access logs", () => {
 
   const textsOf = async (serviceId: string, options = {}) => {
     const texts: string[] = [];
-    for await (const { data } of files.read(serviceId, options)) texts.push(String(data).trim());
+    for await (const { data } of oneByOne(files.read(serviceId, options)))
+      texts.push(String(data).trim());
     return texts;
   };
 
