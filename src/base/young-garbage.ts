@@ -9,29 +9,26 @@ export const streamChunkBytes = 120 * 1024;
 /** Less than the 8 MiB by which V8 lets a small heap grow between two full collections. */
 const gcIntervalBytes = 4 * 2 ** 20;
 
+/** Shared by all streams: collections in quick succession would promote the buffers that are still in use. */
+let garbageBytes = 0;
+
 /**
- * Returns a function that counts the bytes of a stream's freshly allocated buffers, and forces a minor GC every few
- * MiB. Buffers take almost no space in the young generation, so V8 would let dead ones pile up until they trigger a far
- * more expensive full GC. `copies` is how often each byte is allocated on its way through this process.
+ * Counts the bytes of freshly allocated buffers, and forces a minor GC every few MiB. Buffers take almost no space in
+ * the young generation, so V8 would let dead ones pile up until they trigger a far more expensive full GC.
  */
-export function periodicGc(copies = 1): (bytes: number) => void {
-  let garbageBytes = 0;
-  return (bytes) => {
-    garbageBytes += bytes * copies;
-    if (garbageBytes < gcIntervalBytes) return;
-    garbageBytes = 0;
-    collectGarbage("young");
-  };
+export function countGarbage(bytes: number): void {
+  garbageBytes += bytes;
+  if (garbageBytes < gcIntervalBytes) return;
+  garbageBytes = 0;
+  collectGarbage("young");
 }
 
-/** Passes through a stream of large buffers, and counts them with `periodicGc`. */
+/** Passes through a stream of large buffers, and counts them with `countGarbage`. */
 export async function* withPeriodicGc<Chunk extends Uint8Array>(
   source: AsyncIterable<Chunk>,
-  copies = 1,
 ): AsyncGenerator<Chunk, void, void> {
-  const count = periodicGc(copies);
   for await (const chunk of source) {
     yield chunk;
-    count(chunk.length);
+    countGarbage(chunk.length);
   }
 }

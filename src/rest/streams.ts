@@ -1,6 +1,6 @@
 import type { Readable } from "node:stream";
 import { errorMessage } from "../base/errors.ts";
-import { periodicGc } from "../base/young-garbage.ts";
+import { countGarbage } from "../base/young-garbage.ts";
 
 /** The content type of output in frames (see `frame`), since API 1.42. */
 export const multiplexedType = "application/vnd.docker.multiplexed-stream";
@@ -126,7 +126,6 @@ async function* outputChunks(
   stream: FrameStream,
   raw: boolean,
 ): AsyncGenerator<Uint8Array, void, void> {
-  const countGarbage = periodicGc(raw ? 1 : 2); // A frame is a copy.
   for await (const chunk of source) {
     const bytes = Buffer.isBuffer(chunk) ? chunk : Buffer.from(String(chunk));
     yield raw ? bytes : frame(stream, bytes);

@@ -1,4 +1,5 @@
 import { addAbortSignal, type Readable } from "node:stream";
+import { countGarbage } from "../../base/young-garbage.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
 import { frames } from "../../client/connection/frames.ts";
 
@@ -21,6 +22,7 @@ export async function* relayRun(
     for await (const { stream, data } of frames(output, false)) {
       if (stream === "stderr") reason += data.toString();
       else if (data.length > 0) yield data;
+      countGarbage(data.length);
     }
   } catch (error) {
     if (signal.aborted) throw new Error("interrupted", { cause: error });

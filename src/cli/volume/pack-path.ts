@@ -3,7 +3,7 @@ import { join, posix } from "node:path";
 import { decodePath, encodePath } from "../../base/tar/file-names.ts";
 import { blockBytes } from "../../base/tar/tar-header.ts";
 import { encodeHeader, paddingOf } from "../../base/tar/write-header.ts";
-import { streamChunkBytes } from "../../base/young-garbage.ts";
+import { countGarbage, streamChunkBytes } from "../../base/young-garbage.ts";
 import type { Progress } from "./copy-progress.ts";
 
 // The calls block, because a round trip through Node's thread pool costs several times as much as most of them.
@@ -70,6 +70,7 @@ function* readExactly(path: Buffer, sizeBytes: number, progress: Progress): Gene
       if (length === 0) throw new Error(`${path} shrank while it was read; copy it again`);
       yield chunk.subarray(0, length);
       progress.add(length);
+      countGarbage(length);
       rest -= length;
     }
   } finally {

@@ -3,13 +3,12 @@ import type { Clock } from "../../../base/clock.ts";
 import { ClusterError, failedPrecondition } from "../../../base/errors.ts";
 import { newId } from "../../../base/ids.ts";
 import type { Random } from "../../../base/random.ts";
-import { periodicGc } from "../../../base/young-garbage.ts";
+import { countGarbage } from "../../../base/young-garbage.ts";
 import type { ExecCommand } from "../../../gen/skep/ExecCommand.ts";
 import type { ExecInput, ExecInputInput } from "../../../gen/skep/ExecInput.ts";
 import type { ExecOutput } from "../../../gen/skep/ExecOutput.ts";
 import type { MessageSink } from "../../../rpc/call.ts";
 import type { Store } from "../../../store/store.ts";
-import { networkCopies } from "../model/caller.ts";
 import { resolveExecTarget } from "./exec-target.ts";
 
 /** How long a node may take to fetch a command. */
@@ -41,7 +40,6 @@ interface RelayedCommand {
 export class ExecRelay {
   readonly #deps: ExecRelayDeps;
   readonly #wakeSession: (nodeId: string) => void;
-  readonly #countGarbage = periodicGc(networkCopies);
   readonly #commands = new Map<string, RelayedCommand>();
 
   constructor(deps: ExecRelayDeps, wakeSession: (nodeId: string) => void) {
@@ -146,7 +144,7 @@ export class ExecRelay {
       const relayed = this.#commands.get(message.execId);
       if (relayed?.toNode === undefined) throw unknownCommandError(message.execId);
       await relayed.toNode.write(message);
-      this.#countGarbage(message.stdin.length);
+      countGarbage(message.stdin.length);
     }
   }
 
@@ -164,7 +162,7 @@ export class ExecRelay {
     try {
       while (next.done !== true) {
         await toCaller.write(next.value);
-        this.#countGarbage(next.value.stdout.length + next.value.stderr.length);
+        countGarbage(next.value.stdout.length + next.value.stderr.length);
         if (ended.signal.aborted) return;
         next = await untilAborted(iterator.next(), ended.signal);
       }

@@ -3,7 +3,7 @@ import type { Clock } from "../../../base/clock.ts";
 import { newId } from "../../../base/ids.ts";
 import type { Random } from "../../../base/random.ts";
 import { withPeriodicGc } from "../../../base/young-garbage.ts";
-import { type Caller, callerNotes, networkCopies } from "../model/caller.ts";
+import { type Caller, callerNotes } from "../model/caller.ts";
 import { channelsOn, writeTo } from "../model/caller-channels.ts";
 
 /** A connection that has named no caller by then is closed. */
@@ -68,7 +68,7 @@ export class WaitingCallers {
 
 async function copyInput({ stdin }: Caller, channel: Duplex): Promise<void> {
   if (stdin === undefined) return;
-  for await (const chunk of withPeriodicGc(stdin, networkCopies)) await writeTo(channel, chunk);
+  for await (const chunk of withPeriodicGc(stdin)) await writeTo(channel, chunk);
   channel.end();
 }
 
@@ -77,5 +77,5 @@ async function copyOutput(
   name: "stdout" | "stderr",
   caller: Caller,
 ): Promise<void> {
-  for await (const chunk of withPeriodicGc(channel, networkCopies)) await caller.write(name, chunk);
+  for await (const chunk of withPeriodicGc(channel)) await caller.write(name, chunk);
 }

@@ -13,6 +13,3 @@ export interface Caller {
  */
 export const callerProtocol = "skep-exec/1";
 export const callerNotes = { accepted: "accepted", delivered: "delivered" } as const;
-
-/** How often a daemon allocates each byte that it exchanges with another: for reading, framing and encryption. */
-export const networkCopies = 3;

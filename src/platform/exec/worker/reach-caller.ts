@@ -3,7 +3,7 @@ import { withDeadline } from "../../../base/async/deadline.ts";
 import type { Clock } from "../../../base/clock.ts";
 import { withPeriodicGc } from "../../../base/young-garbage.ts";
 import type { ExecCommand } from "../../../gen/skep/ExecCommand.ts";
-import { type Caller, callerNotes, callerProtocol, networkCopies } from "../model/caller.ts";
+import { type Caller, callerNotes, callerProtocol } from "../model/caller.ts";
 import { channelsOn, lostConnection, writeTo } from "../model/caller-channels.ts";
 
 /** If the caller's manager has not answered by then, the leader relays the streams. */
@@ -60,7 +60,7 @@ async function greet(socket: Duplex, key: string): Promise<ReachedCaller> {
   const stdin = channels.open();
   const outputs = { stdout: channels.open(), stderr: channels.open() };
   return {
-    stdin: withPeriodicGc<Buffer>(stdin, networkCopies),
+    stdin: withPeriodicGc<Buffer>(stdin),
     write: (name, chunk) => writeTo(outputs[name], chunk),
     finish() {
       for (const channel of Object.values(outputs)) channel.end();

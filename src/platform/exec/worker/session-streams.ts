@@ -1,9 +1,9 @@
 import { untilAborted } from "../../../base/async/deadline.ts";
-import { periodicGc, withPeriodicGc } from "../../../base/young-garbage.ts";
+import { countGarbage, withPeriodicGc } from "../../../base/young-garbage.ts";
 import type { ExecInput } from "../../../gen/skep/ExecInput.ts";
 import type { ExecOutputInput } from "../../../gen/skep/ExecOutput.ts";
 import type { ExecSession } from "../../../runtime/exec/exec.ts";
-import { type Caller, networkCopies } from "../model/caller.ts";
+import type { Caller } from "../model/caller.ts";
 import type { ReachedCaller } from "./reach-caller.ts";
 
 /** Keeps each message below the size that managers accept from workers. */
@@ -18,7 +18,6 @@ export async function copyInput(
   session: ExecSession,
   signal: AbortSignal,
 ): Promise<void> {
-  const countGarbage = periodicGc(networkCopies);
   for await (const { stdin, closeStdin, resize, interrupt } of inputs) {
     if (resize !== null) session.resize(resize.height, resize.width);
     if (interrupt) await session.kill("SIGINT");
@@ -56,7 +55,7 @@ export async function copyOutput(
   // Drain the output even if the caller is gone, because runc cannot exit until it is read.
   const ignore = (): void => {};
   const copy = async (name: "stdout" | "stderr"): Promise<void> => {
-    const chunks = withPeriodicGc<Buffer>(session[name], networkCopies);
+    const chunks = withPeriodicGc<Buffer>(session[name]);
     for await (const chunk of chunks) await write(name, chunk).catch(ignore);
   };
   await send({ pid: await session.pid(), isDirect: caller !== undefined }).catch(ignore);

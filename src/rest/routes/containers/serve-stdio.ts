@@ -2,7 +2,7 @@ import { type Duplex, PassThrough } from "node:stream";
 import { untilAborted } from "../../../base/async/deadline.ts";
 import type { Clock } from "../../../base/clock.ts";
 import { errorMessage } from "../../../base/errors.ts";
-import { periodicGc } from "../../../base/young-garbage.ts";
+import { countGarbage } from "../../../base/young-garbage.ts";
 import type { StdioSession } from "../../backend/containers.ts";
 import { untilDetachKeys } from "../../http/detach-keys.ts";
 import type { UpgradeReply } from "../../http/reply.ts";
@@ -104,7 +104,6 @@ function connectInput(
       if (!detach.signal.aborted) stdin.end();
     });
   }
-  const countGarbage = periodicGc();
   pipe.on("data", (chunk: Buffer) => countGarbage(chunk.length));
   return detach.signal;
 }
