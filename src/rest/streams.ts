@@ -129,6 +129,6 @@ async function* outputChunks(
   for await (const chunk of source) {
     const bytes = Buffer.isBuffer(chunk) ? chunk : Buffer.from(String(chunk));
     yield raw ? bytes : frame(stream, bytes);
-    countGarbage(bytes.length);
+    countGarbage(raw ? bytes.length : 2 * bytes.length); // A frame is a copy.
   }
 }

@@ -2,7 +2,6 @@ import type { Duplex } from "node:stream";
 import type { Clock } from "../../../base/clock.ts";
 import { newId } from "../../../base/ids.ts";
 import type { Random } from "../../../base/random.ts";
-import { withPeriodicGc } from "../../../base/young-garbage.ts";
 import { type Caller, callerNotes } from "../model/caller.ts";
 import { channelsOn, writeTo } from "../model/caller-channels.ts";
 
@@ -68,7 +67,7 @@ export class WaitingCallers {
 
 async function copyInput({ stdin }: Caller, channel: Duplex): Promise<void> {
   if (stdin === undefined) return;
-  for await (const chunk of withPeriodicGc(stdin)) await writeTo(channel, chunk);
+  for await (const chunk of stdin) await writeTo(channel, chunk);
   channel.end();
 }
 
@@ -77,5 +76,5 @@ async function copyOutput(
   name: "stdout" | "stderr",
   caller: Caller,
 ): Promise<void> {
-  for await (const chunk of withPeriodicGc(channel)) await caller.write(name, chunk);
+  for await (const chunk of channel) await caller.write(name, chunk);
 }
