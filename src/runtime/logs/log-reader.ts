@@ -1,7 +1,7 @@
 import { type FSWatcher, watch } from "node:fs";
 import { basename, dirname } from "node:path";
 import type { Clock } from "../../base/clock.ts";
-import { periodicGc, streamChunkBytes } from "../../base/young-garbage.ts";
+import { countGarbage, streamChunkBytes } from "../../base/young-garbage.ts";
 import { LogFiles, type LogSource } from "./log-files.ts";
 import { type LogEntry, parseRecords } from "./log-parser.ts";
 
@@ -34,7 +34,6 @@ export async function* readLog(
   // The watch starts before the file is opened, so that no replacement is missed.
   const changes = follow ? new ChangeSignal(source, signal, files) : undefined;
   const isWanted = (entry: Pick<LogEntry, "atMs" | "stream">) => matchesLogOptions(entry, options);
-  const countGarbage = periodicGc();
   try {
     let position = 0;
     if (fromByte === undefined) {
