@@ -57,6 +57,10 @@ lint: deps-npm
 ## Runs the six main benchmarks in sequence, which takes about twenty minutes on two idle cores.
 bench: bench-swarm bench-orchestrate bench-scheduler bench-raft bench-large-state bench-failover
 
+## Times the everyday commands at two sizes beside Docker's, with the worst ratio first. ARGS chooses rows and sizes.
+bench-commands: machine deps-cluster deps-docker deps-routes deps-volumes deps-time compile
+	@node dist/bench/commands/main.js $(ARGS)
+
 ## Compares joins, task starts, failover and memory use with Docker Swarm.
 bench-swarm: machine deps-cluster deps-docker compile
 	@node dist/bench/peer-swarm.js

@@ -50,10 +50,15 @@ export function added(a: CpuTime, b: CpuTime): CpuTime {
   return { skepdMs: a.skepdMs + b.skepdMs, programsMs: a.programsMs + b.programsMs };
 }
 
+/** The CPU time of a process without its children; NaN if it has ended. */
+export function cpuMsOf(pid: number | undefined): number {
+  const fields = readText(`/proc/${pid}/stat`).split(") ")[1]?.split(" ");
+  return (Number(fields?.[11]) + Number(fields?.[12])) * tickMs;
+}
+
 function cpuTimeOf(daemon: TestDaemon): CpuTime | undefined {
-  const fields = readText(`/proc/${daemon.pid}/stat`).split(") ")[1]?.split(" ");
-  if (fields === undefined) return undefined;
-  const skepdMs = (Number(fields[11]) + Number(fields[12])) * tickMs;
+  const skepdMs = cpuMsOf(daemon.pid);
+  if (Number.isNaN(skepdMs)) return undefined;
   const read = (file: string) => readText(join(folderOf(daemon), file));
   const allMs =
     cgroupVersion === "v2"

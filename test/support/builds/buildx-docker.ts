@@ -22,24 +22,33 @@ export const withoutBuildx =
 
 /** Docker CLI 29 with the plugins buildx and compose. It is undefined if they are not in the cache and cannot be installed. */
 export async function buildxDocker(compose: 2 | 5): Promise<DockerShell | undefined> {
+  const environmentOf = await buildxEnvironment(compose);
+  if (environmentOf === undefined) return undefined;
+  return (daemon, cwd, script) =>
+    tryCommand("sh", ["-c", script], { cwd, env: environmentOf(daemon), timeoutMs: 150_000 });
+}
+
+/** Gives the environment of the shell of `buildxDocker`. */
+export async function buildxEnvironment(
+  compose: 2 | 5,
+): Promise<((daemon: TestDaemon) => NodeJS.ProcessEnv) | undefined> {
   const cli = await condaProgram(currentDockerPackage, "docker");
   const buildx = await condaProgram(`docker-buildx=${buildxVersion}`, "docker-buildx");
   const composer = await condaProgram(composePackages[compose], "docker-compose");
   if (cli === undefined || buildx === undefined || composer === undefined) return undefined;
-  return (daemon, cwd, script) => {
+  return (daemon) => {
     const home = join(daemon.host.stateDir, `docker-with-compose-${compose}`);
     if (!existsSync(home)) {
       mkdirSync(join(home, "cli-plugins"), { recursive: true });
       writeFileSync(join(home, "cli-plugins/docker-buildx"), withVersion(buildx), { mode: 0o755 });
       symlinkSync(composer, join(home, "cli-plugins/docker-compose"));
     }
-    const env = {
+    return {
       PATH: `${dirname(cli)}:${process.env["PATH"]}`,
       HOME: home,
       DOCKER_CONFIG: home,
       DOCKER_HOST: `unix://${daemon.socket}`,
     };
-    return tryCommand("sh", ["-c", script], { cwd, env, timeoutMs: 150_000 });
   };
 }
 

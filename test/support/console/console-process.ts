@@ -35,6 +35,10 @@ export class ConsoleProcess {
     );
   }
 
+  get pid(): number | undefined {
+    return this.#child.pid;
+  }
+
   /** Asks for an address with a new key. */
   async newAddress(): Promise<string> {
     const pid = await until("the console", 60_000, () => {
