@@ -5,7 +5,7 @@ import { decodeText } from "../../base/decode-text.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import { checkFileSize, readBounded, readFlagFile, textBytesMax } from "../../base/flag-file.ts";
 import type { Project } from "../../operations/project/project.ts";
-import { type ComposeFiles, parseFiles } from "../../operations/project/read-files.ts";
+import { type ComposeFiles, readName } from "../../operations/project/read-files.ts";
 import type { ComposeSource } from "../../project/load/load.ts";
 import {
   locateProject,
@@ -129,7 +129,7 @@ async function readProject(location: ProjectLocation, chosenBy: ProjectFlags): P
   const { paths, folder, envFiles, unreadOverride, variables: setting } = location;
   const files = { ...(await readComposeFiles(paths)), folder, envFiles };
   const explicit = chosenBy.projectName ?? setting(nameVariable);
-  const fromFile = parseFiles(files, "print").model.name;
+  const fromFile = readName(files);
   const stack = stackNameOf({ explicit, fromFile, folder });
   const isNamedByFolder = !explicit && fromFile === undefined;
   return {

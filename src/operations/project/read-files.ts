@@ -1,8 +1,10 @@
 import { readFileSync, statSync } from "node:fs";
+import { decodeText } from "../../base/decode-text.ts";
 import { checkFileSize } from "../../base/flag-file.ts";
 import type { ComposeSource, Files } from "../../project/load/load.ts";
 import { problemLine } from "../../project/problems.ts";
 import type { Purpose } from "../../project/schema/check-project.ts";
+import { readProjectName } from "../../project/schema/project-name.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import type { UpContext } from "../../project/semantics/draft.ts";
 import { readStack } from "../../project/semantics/read-stack.ts";
@@ -32,6 +34,16 @@ export function parseFiles(
     purpose,
     context,
   );
+}
+
+/** Like `readProjectName`, with the environment and the files of this machine. */
+export function readName({ sources, folder, envFiles }: ComposeFiles): string | undefined {
+  const values = new Map(Object.entries(process.env));
+  const read = (path: string) => {
+    const bytes = readBytes(path);
+    return bytes && decodeText(bytes, path);
+  };
+  return readProjectName(sources, folder, (name) => values.get(name), { envFiles, read });
 }
 
 /** Throws all errors of the files together, each with its source location. */

@@ -20,12 +20,12 @@ interface ServiceRef {
 
 /** Merges each service onto the one it extends. Circular references and missing services are reported. */
 export function resolveExtends(services: MapTree, open: OpenFile, problems: Problems): MapTree {
-  let result = services;
-  for (const [name, { value }] of services.entries) {
-    if (child(value, "extends") === undefined) continue;
-    result = withChild(result, name, resolveService(value, { name, services, open }, [], problems));
+  const entries = new Map(services.entries);
+  for (const [name, { keyLocation, value }] of services.entries) {
+    const resolved = resolveService(value, { name, services, open }, [], problems);
+    entries.set(name, { keyLocation, value: resolved });
   }
-  return result;
+  return { ...services, entries };
 }
 
 function resolveService(

@@ -6,7 +6,7 @@ import { type OpenFile, resolveExtends } from "./extend.ts";
 import { interpolate } from "./interpolate.ts";
 import { absolute, toLongForms } from "./long-forms.ts";
 import { mergeFiles, withoutResets } from "./merge.ts";
-import { parseFile } from "./parse.ts";
+import { parseFile, type SourceText } from "./parse.ts";
 import { child, list, type MapTree, map, type Tree, textOf, withChild } from "./tree.ts";
 
 export { envVariables };
@@ -23,10 +23,7 @@ export interface Files {
 }
 
 /** The name and text of a compose file or an env file. */
-export interface ComposeSource {
-  /** The path, or "-" for standard input. */
-  readonly file: string;
-  readonly text: string;
+export interface ComposeSource extends SourceText {
   /** For an env file: if true, it only adds new variables and never overrides earlier files. */
   readonly isFallback?: boolean;
 }
@@ -53,15 +50,15 @@ export function loadTree(
     : loader.loadDotenv(join(folder, ".env"), environment, undefined);
   const location: SourceLocation = { file: sources[0]?.file ?? "", line: 1, column: 1 };
   let merged = map({}, location);
-  for (const { file, text } of sources) {
-    merged = loader.mergeOnto(merged, { file, text, folder, variables }, []);
-  }
+  for (const source of sources)
+    merged = loader.mergeOnto(merged, { source, folder, variables }, []);
   // Drop the values tagged `!reset`, which only served to delete keys of earlier files.
   const tree = withoutResets(merged);
   return { tree: tree.kind === "map" ? tree : merged, variables };
 }
 
-interface OpenedFile extends ComposeSource {
+interface OpenedFile {
+  readonly source: SourceText;
   readonly folder: string;
   readonly variables: Variables;
 }
@@ -85,9 +82,9 @@ class Loader {
     this.#problems = problems;
   }
 
-  mergeOnto(base: MapTree, source: OpenedFile, includeChain: readonly string[]): MapTree {
-    return this.#parseDocuments(source).reduce(
-      (merged, content) => this.#mergeDocument(merged, content, source, includeChain),
+  mergeOnto(base: MapTree, opened: OpenedFile, includeChain: readonly string[]): MapTree {
+    return this.#parseDocuments(opened).reduce(
+      (merged, content) => this.#mergeDocument(merged, content, opened, includeChain),
       base,
     );
   }
@@ -95,10 +92,10 @@ class Loader {
   #mergeDocument(
     base: MapTree,
     content: MapTree,
-    source: OpenedFile,
+    opened: OpenedFile,
     includeChain: readonly string[],
   ): MapTree {
-    const included = this.#includes(content, source, includeChain);
+    const included = this.#includes(content, opened, includeChain);
     const file = withChild(content, "include", undefined);
     this.#checkNoDuplicates(included, file);
     const services = child(file, "services");
@@ -111,7 +108,7 @@ class Loader {
       earlierServices?.kind === "map"
         ? { ...services, entries: new Map([...earlierServices.entries, ...services.entries]) }
         : services;
-    const extended = resolveExtends(all, this.#opener(source), this.#problems);
+    const extended = resolveExtends(all, this.#opener(opened), this.#problems);
     const entries = [...extended.entries].filter(([name]) => services.entries.has(name));
     return mergeFiles(
       merged,
@@ -135,10 +132,10 @@ class Loader {
     return envVariables([{ file: path, text: text ?? "" }], environment, this.#problems);
   }
 
-  #parseDocuments({ file, text, folder, variables }: OpenedFile): MapTree[] {
-    const key = `${file}\n${text}`;
+  #parseDocuments({ source, folder, variables }: OpenedFile): MapTree[] {
+    const key = `${source.file}\n${source.text}`;
     const documents =
-      this.#parsed.get(key) ?? this.#enforceServiceLimit(parseFile(text, file, this.#problems));
+      this.#parsed.get(key) ?? this.#enforceServiceLimit(parseFile(source, this.#problems));
     this.#parsed.set(key, documents);
     return documents.map((tree) =>
       toLongForms(interpolate(tree, variables, this.#problems), folder, this.#problems),
@@ -164,18 +161,18 @@ class Loader {
       const file = absolute(from.folder, path);
       const text = this.#read(file, location);
       if (text === undefined) return undefined;
-      const source = { file, text, folder: dirname(file), variables: from.variables };
+      const opened = { source: { file, text }, folder: dirname(file), variables: from.variables };
       const byPath = this.#extended.get(from.variables) ?? new Map<string, MapTree>();
       const whole =
-        byPath.get(file) ?? this.#parseDocuments(source).reduce(mergeFiles, map({}, location));
+        byPath.get(file) ?? this.#parseDocuments(opened).reduce(mergeFiles, map({}, location));
       this.#extended.set(from.variables, byPath.set(file, whole));
       const services = child(whole, "services");
-      if (services?.kind === "map") return { services, open: this.#opener(source) };
-      return { services: map({}, location), open: this.#opener(source) };
+      if (services?.kind === "map") return { services, open: this.#opener(opened) };
+      return { services: map({}, location), open: this.#opener(opened) };
     };
   }
 
-  #includes(content: MapTree, source: OpenedFile, includeChain: readonly string[]): MapTree {
+  #includes(content: MapTree, opened: OpenedFile, includeChain: readonly string[]): MapTree {
     let merged = map({}, content.location);
     const include = child(content, "include");
     if (include === undefined) return merged;
@@ -184,7 +181,7 @@ class Loader {
       return merged;
     }
     for (const item of include.items) {
-      const next = this.#include(item, source, includeChain);
+      const next = this.#include(item, opened, includeChain);
       this.#checkNoDuplicates(merged, next);
       merged = mergeFiles(merged, next);
     }
@@ -193,20 +190,20 @@ class Loader {
 
   // Several paths of one item are merged like several --compose-file flags. The variables of the including file take
   // precedence.
-  #include(item: Tree, source: OpenedFile, includeChain: readonly string[]): MapTree {
+  #include(item: Tree, opened: OpenedFile, includeChain: readonly string[]): MapTree {
     let merged = map({}, item.location);
     const paths = textsOf(child(item, "path") ?? item);
     if (paths.length === 0) {
       this.#problems.error(item.location, "an item of include must be a path, or a map with path");
       return merged;
     }
-    const first = absolute(source.folder, paths[0]?.text ?? "");
+    const first = absolute(opened.folder, paths[0]?.text ?? "");
     const folderTree = child(item, "project_directory");
     const folder =
-      folderTree === undefined ? dirname(first) : absolute(source.folder, textOf(folderTree) ?? "");
-    const itemVariables = this.#includedVariables(item, source, folder);
+      folderTree === undefined ? dirname(first) : absolute(opened.folder, textOf(folderTree) ?? "");
+    const itemVariables = this.#includedVariables(item, opened, folder);
     for (const { text: path, location } of paths) {
-      const file = absolute(source.folder, path);
+      const file = absolute(opened.folder, path);
       this.#includeCount += 1;
       if (includeChain.includes(file) || this.#includeCount > includesMax) {
         this.#problems.error(
@@ -223,16 +220,19 @@ class Loader {
       const key = `${file}\n${folder}`;
       const variables = this.#variablesByInclude.get(key) ?? itemVariables;
       this.#variablesByInclude.set(key, variables);
-      merged = this.mergeOnto(merged, { file, text, folder, variables }, [...includeChain, file]);
+      merged = this.mergeOnto(merged, { source: { file, text }, folder, variables }, [
+        ...includeChain,
+        file,
+      ]);
     }
     return merged;
   }
 
   // In Compose mode (`skep deploy`), named env files take the place of `.env`, and the last one takes precedence.
   // Otherwise they only add the variables that `.env` lacks.
-  #includedVariables(item: Tree, source: OpenedFile, folder: string): Variables {
+  #includedVariables(item: Tree, opened: OpenedFile, folder: string): Variables {
     const named = textsOf(child(item, "env_file")).map(({ text, location }) => ({
-      file: absolute(source.folder, text),
+      file: absolute(opened.folder, text),
       location,
     }));
     if (this.#problems.isComposeMode && named.length > 0) {
@@ -240,9 +240,9 @@ class Loader {
         file,
         text: this.#read(file, location, "variables") ?? "",
       }));
-      return envVariables(texts, source.variables, this.#problems);
+      return envVariables(texts, opened.variables, this.#problems);
     }
-    let variables = this.loadDotenv(join(folder, ".env"), source.variables, undefined);
+    let variables = this.loadDotenv(join(folder, ".env"), opened.variables, undefined);
     for (const { file, location } of named) variables = this.loadDotenv(file, variables, location);
     return variables;
   }

@@ -11,6 +11,7 @@ import {
   parseAllDocuments,
   visit,
 } from "yaml";
+import { memoize } from "../../base/memoize.ts";
 import type { Problems, SourceLocation } from "../problems.ts";
 import { type Entry, type MapTree, type MergeTag, scalar, type Tree } from "./tree.ts";
 
@@ -24,15 +25,27 @@ const documentsMax = 100;
 const noBreakSpaceHint = " (the line contains a no-break space; replace it by an ordinary one)";
 const tabHint = " (a line is indented with a tab; YAML requires spaces)";
 
+export interface SourceText {
+  /** The path, or "-" for standard input. */
+  readonly file: string;
+  readonly text: string;
+}
+
+/** A command may read a project several times, with other variables. This is the most expensive step. */
+const syntaxOf = memoize(({ text }: SourceText) => {
+  const lines = new LineCounter();
+  return { documents: documentsOf(text, lines), lines };
+});
+
 /**
  * Parses each document of a YAML file into a tree with source locations, and resolves aliases and merge keys (`<<`). If
  * the file is not valid YAML or not a map, reports the problems and returns no trees. Only `skep deploy` accepts
  * several documents, as Compose does.
  */
-export function parseFile(text: string, file: string, problems: Problems): MapTree[] {
-  const lines = new LineCounter();
+export function parseFile(source: SourceText, problems: Problems): MapTree[] {
+  const { file, text } = source;
+  const { documents, lines } = syntaxOf(source);
   const builder = new TreeBuilder(file, lines, problems);
-  const documents = documentsOf(text, lines);
   // The parser sometimes catches the stack overflow itself and reports it as an error of the file.
   const isTooDeep = documents?.some(({ errors }) =>
     errors.some(({ message }) => /call stack/i.test(message)),

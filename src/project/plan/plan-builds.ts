@@ -53,6 +53,8 @@ export function withBuilders(
   bases: ReadonlyMap<string, readonly string[]> = new Map(),
 ): StackService[] {
   const services = [...chosen];
+  const chosenNames = new Set(chosen.map(({ name }) => name));
+  const others = new Set(fullModel.services.filter(({ name }) => !chosenNames.has(name)));
   // The loop also visits the services that it appends.
   for (const { name, fields, build } of services) {
     const contexts = Object.values(build?.additional_contexts ?? {}).map((context) =>
@@ -61,10 +63,10 @@ export function withBuilders(
     const images = build ? (bases.get(name) ?? []) : [fields.image ?? ""];
     const isNeeded = (other: StackService) =>
       contexts.includes(other.name) || images.some((image) => isBuilderOf(stack, other, image));
-    const known = services.map((service) => service.name);
-    services.push(
-      ...fullModel.services.filter((other) => !known.includes(other.name) && isNeeded(other)),
-    );
+    for (const other of others.values().filter(isNeeded)) {
+      others.delete(other);
+      services.push(other);
+    }
   }
   return services;
 }

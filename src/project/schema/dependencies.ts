@@ -1,4 +1,5 @@
 import { defined } from "../../base/defined.ts";
+import { memoize } from "../../base/memoize.ts";
 import type { Problems } from "../problems.ts";
 import { locationOf, type Project, type ProjectService } from "./project.ts";
 
@@ -9,9 +10,13 @@ export interface Dependency {
   readonly condition?: "service_started" | "service_healthy" | "service_completed_successfully";
 }
 
+const namesOf = memoize(
+  (services: Project["services"]) => new Set(services.map(({ name }) => name)),
+);
+
 /** The dependencies of a service that exist in the project. */
 export function dependenciesOf(service: ProjectService, project: Project): readonly Dependency[] {
-  const serviceNames = new Set(project.services.map(({ name }) => name));
+  const serviceNames = namesOf(project.services);
   return Object.entries(service.fields.depends_on ?? {}).flatMap(([name, { condition }]) =>
     serviceNames.has(name) ? [{ service: name, ...defined({ condition }) }] : [],
   );

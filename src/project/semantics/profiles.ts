@@ -44,7 +44,7 @@ export function withoutInactive(tree: MapTree, context: UpContext, problems: Pro
       );
     }
     const dependsOn = child(value, "depends_on");
-    if (value.kind !== "map" || dependsOn?.kind !== "map") continue;
+    if (value.kind !== "map" || dependsOn?.kind !== "map" || inactive.size === 0) continue;
     services = withChild(
       services,
       name,

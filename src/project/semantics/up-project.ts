@@ -99,17 +99,18 @@ function decodeDrafts(tree: MapTree, context: UpContext, problems: Problems) {
   const buildsImages = true;
   if (declared?.kind !== "map")
     return { decoded: decodeProject(tree, problems, buildsImages), drafts: [] };
-  let services = declared;
+  const entries = new Map(declared.entries);
   const composeParts = new Map<string, { composeOnly: UpFields; tree: MapTree }>();
   for (const [name, { value, keyLocation }] of declared.entries) {
     if (value.kind !== "map") continue;
     const { common, composeOnly } = splitService(value);
-    services = withChild(services, name, common);
+    entries.set(name, { keyLocation, value: common });
     composeParts.set(name, {
       composeOnly: decodeUp(composeOnly, name, context, problems),
       tree: { ...value, location: keyLocation },
     });
   }
+  const services = { ...declared, entries };
   const decoded = decodeProject(withChild(tree, "services", services), problems, buildsImages);
   const drafts = decoded.services.map((service) => {
     const { composeOnly = {}, tree = service.tree } = composeParts.get(service.name) ?? {};

@@ -132,7 +132,7 @@ services:
             .join(", ")}]`,
     );
     const problems = new Problems();
-    parseFile(`${levels.join("\n")}\nservices: {}\n`, "f.yml", problems);
+    parseFile({ file: "f.yml", text: `${levels.join("\n")}\nservices: {}\n` }, problems);
     assert.match(problems.errors[0]?.message ?? "", /too large/);
   });
 

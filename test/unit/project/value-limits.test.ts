@@ -54,7 +54,7 @@ table(
   "the documents of a YAML file",
   ([text, isComposeMode]: [string, boolean]) => {
     const problems = new Problems(isComposeMode);
-    const { length } = parseFile(text, "f", problems);
+    const { length } = parseFile({ file: "f", text }, problems);
     return { length, errors: problems.errors.map(({ message }) => message) };
   },
   {
@@ -152,7 +152,7 @@ table(
   (text: string) => {
     const problems = new Problems();
     const value = record({ n: integer(1, 2), all: mapOf(integer()), free: anything })(
-      must(parseFile(text, "f", problems)[0], "a map"),
+      must(parseFile({ file: "f", text }, problems)[0], "a map"),
       "",
       problems,
     );
