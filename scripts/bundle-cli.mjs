@@ -1,10 +1,12 @@
 // Creates dist/skep/skep.cjs from the built command line, and V8's code cache for it. With both `skep` needs little
 // more time than Node itself (docs/decisions/0019-bundles.md). Without them bin/skep runs the modules.
 import { execFileSync } from "node:child_process";
-import { rmSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
+import { inAscii } from "./ascii-source.mjs";
+import { evaluateOnFirstUse } from "./late-packages.mjs";
 import { writeLicences } from "./licences.mjs";
 
 // Usage: bundle-cli.mjs [folder of the build [file to make]]
@@ -20,9 +22,10 @@ execFileSync(process.execPath, [fileURLToPath(new URL("cache-cli-code.mjs", impo
 });
 
 async function makeBundle() {
-  const { metafile } = await build({
+  const { metafile, outputFiles } = await build({
     entryPoints: [join(built, "src/cli/main.js")],
     outfile: bundle,
+    write: false,
     bundle: true,
     minify: true,
     platform: "node",
@@ -31,10 +34,15 @@ async function makeBundle() {
     define: { "import.meta.dirname": "__dirname" },
     // `import()` would start Node's loader for ES modules.
     supported: { "dynamic-import": false },
-    plugins: [{ name: "late-child-process", setup: lateChildProcess }],
+    plugins: [
+      { name: "late-child-process", setup: lateChildProcess },
+      { name: "late-packages", setup: evaluateOnFirstUse },
+    ],
     metafile: true,
     logLevel: "warning",
   });
+  mkdirSync(dirname(bundle), { recursive: true });
+  writeFileSync(bundle, inAscii(outputFiles[0].text));
   writeLicences(metafile, `${bundle}.licences`);
   const wrong = Object.keys(metafile.inputs).filter((path) => tooHeavy.test(path));
   if (wrong.length > 0) throw new Error(`the command line must not load ${wrong[0]}`);
@@ -44,9 +52,9 @@ async function makeBundle() {
 // has none, so the module is loaded only when it is called.
 function lateChildProcess({ onResolve, onLoad }) {
   onResolve({ filter: /^node:child_process$/ }, ({ importer }) =>
-    importer.includes("/commander/") ? { path: "child_process", namespace: "late" } : undefined,
+    importer.includes("/commander/") ? { path: "child_process", namespace: "late-child" } : undefined,
   );
-  onLoad({ filter: /.*/, namespace: "late" }, () => ({
+  onLoad({ filter: /.*/, namespace: "late-child" }, () => ({
     contents: 'exports.spawn = (...words) => require("node:child_process").spawn(...words);',
     loader: "js",
   }));

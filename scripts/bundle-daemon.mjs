@@ -6,6 +6,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
+import { inAscii } from "./ascii-source.mjs";
 import { writeLicences } from "./licences.mjs";
 import { loadOnFirstUse, packageEntryPoints } from "./late-packages.mjs";
 import { copyNativeParts, loaders } from "./native-parts.mjs";
@@ -54,12 +55,6 @@ mkdirSync(join(dist, "skep/lib/@grpc"), { recursive: true });
 for (const { path, text } of outputFiles) writeFileSync(path, inAscii(text));
 writeLicences(metafile, `${bundle}.licences`);
 execFileSync(process.execPath, [fileURLToPath(new URL("cache-daemon-code.mjs", import.meta.url)), bundle]);
-
-// esbuild leaves comments and regular expressions as they are. One wide character makes V8 keep the whole source with
-// two bytes for each.
-function inAscii(source) {
-  return source.replace(/[^\0-\x7f]/g, (wide) => `\\u${wide.charCodeAt(0).toString(16).padStart(4, "0")}`);
-}
 
 // The clients and servers of dns2 are unused, and would load TLS, HTTP and HTTP/2 into the resolver process.
 function loadOnlyDnsCodec({ onLoad }) {

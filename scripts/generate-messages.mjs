@@ -21,7 +21,8 @@ const templates = readdirSync(source, { recursive: true })
   .flatMap((literal) => literal.split("\n"))
   .flatMap(templatesOf);
 const catalog = [...new Set(templates)].sort().join("\n");
-const text = `export const messages: string = ${JSON.stringify(catalog)};\n`;
+// As a constant, the text would be part of the code cache, which each run of the command line must load.
+const text = `export const messages = (): string => ${JSON.stringify(catalog)};\n`;
 const output = join(source, "gen/messages.ts");
 mkdirSync(dirname(output), { recursive: true });
 writeFileSync(output, text);

@@ -12,13 +12,23 @@ export const packageEntryPoints = Object.fromEntries(
 );
 
 /** An esbuild plugin that replaces each package by getters for its exports. */
-export function loadOnFirstUse({ onResolve, onLoad }) {
+export function loadOnFirstUse(build) {
+  replaceByGetters(build, (name) => `./lib/${name}.cjs`);
+  build.onResolve({ filter: /./, namespace: "late" }, () => ({ external: true }));
+}
+
+/** The same for a bundle that must be one file: the packages stay in it, and are evaluated on first use. */
+export function evaluateOnFirstUse(build) {
+  replaceByGetters(build, (name) => require.resolve(name));
+}
+
+function replaceByGetters({ onResolve, onLoad }, fileOf) {
   onResolve({ filter: new RegExp(`^(${names.join("|")})$`) }, ({ path }) => ({ path, namespace: "late" }));
-  onResolve({ filter: /./, namespace: "late" }, () => ({ external: true }));
   onLoad({ filter: /./, namespace: "late" }, ({ path }) => ({
+    resolveDir: import.meta.dirname,
     contents: `let loaded;
       for (const key of ${JSON.stringify(Object.keys(require(path)))}) {
-        const get = () => (loaded ??= require("./lib/${path}.cjs"))[key];
+        const get = () => (loaded ??= require(${JSON.stringify(fileOf(path))}))[key];
         Object.defineProperty(exports, key, { get, enumerable: true });
       }`,
   }));

@@ -1,3 +1,4 @@
+import { compareNames } from "./lists.ts";
 import { dockerVersion, previousVersion, skepVersion } from "./version.ts";
 
 // Only the previous release may run beside this one (decision 0051). Every refusal of an older program uses this rule
@@ -7,7 +8,7 @@ import { dockerVersion, previousVersion, skepVersion } from "./version.ts";
 export const unstatedVersion = "0.0.0";
 
 export function isOlder(version: string, than: string): boolean {
-  return version !== than && version.localeCompare(than, "en", { numeric: true }) < 0;
+  return version !== than && compareNames(version, than) < 0;
 }
 
 /** Extracts Skep's version from the engine version, "DOCKER+skep.VERSION". Undefined for Docker and the first Skep. */

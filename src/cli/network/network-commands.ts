@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { invalidArgument } from "../../base/errors.ts";
+import { compareNames } from "../../base/lists.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { shortId } from "../../client/text/units.ts";
 import { invalid, parseLabels } from "../../project/values/values.ts";
@@ -119,7 +120,7 @@ export function addNetworkCommands(program: Command, open: OpenSession): void {
       const session = open();
       const filters = filterQuery(options.filter);
       const networks = await session.client.networks.list({ filters });
-      networks.sort((a, b) => a.Name.localeCompare(b.Name));
+      networks.sort((a, b) => compareNames(a.Name, b.Name));
       const rows = networks.map((listed) => [
         options.trunc ? shortId(listed.Id) : listed.Id,
         listed.Name,

@@ -4,6 +4,7 @@ import { pressureTitle } from "../../api/syntax/node-pressure.ts";
 import type { NodeJson, NodeSpecJson } from "../../api/wire/node.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { capitalize } from "../../base/capitalize.ts";
+import { compareNames } from "../../base/lists.ts";
 import type { ChangeGuardFlags } from "../../operations/guard/choose-action.ts";
 import { getNode } from "../../operations/nodes/node-ref.ts";
 import {
@@ -138,7 +139,7 @@ async function list(session: Session, options: ListingFlags): Promise<void> {
     onWarning: session.warn,
   });
   const hostname = ({ Description }: NodeJson): string => Description.Hostname ?? "";
-  nodes.sort((a, b) => hostname(a).localeCompare(hostname(b), "en", { numeric: true }));
+  nodes.sort((a, b) => compareNames(hostname(a), hostname(b)));
   const { NodeID: self, Cluster: cluster } = (await session.client.system.info()).Swarm;
   const tlsStatus = ({ Description }: NodeJson): string => {
     const { TrustRoot: root = "" } = Description.TLSInfo;

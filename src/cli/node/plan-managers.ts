@@ -1,5 +1,6 @@
 // Decides how many managers a swarm should have, and which nodes to promote. All functions are pure.
 import type { NodeJson } from "../../api/wire/node.ts";
+import { compareNames } from "../../base/lists.ts";
 import { isRebooting } from "./progress-labels.ts";
 import { isNodeHealthy, nodeDisplayName } from "./upgrade-order.ts";
 
@@ -82,5 +83,5 @@ export function promotableWorkers(nodes: readonly NodeJson[]): NodeJson[] {
   return nodes
     .filter(({ Spec }) => Spec.Role !== "manager" && Spec.Availability !== "drain")
     .filter((node) => isNodeHealthy(node) && !isRebooting(node))
-    .sort((a, b) => nodeDisplayName(a).localeCompare(nodeDisplayName(b), "en", { numeric: true }));
+    .sort((a, b) => compareNames(nodeDisplayName(a), nodeDisplayName(b)));
 }

@@ -1,7 +1,7 @@
 import { sshIn } from "../../api/syntax/ssh-label.ts";
-
 // The decisions of `node upgrade`. All functions are pure.
 import type { NodeJson } from "../../api/wire/node.ts";
+import { compareNames } from "../../base/lists.ts";
 import { isOlder, parseSkepVersion } from "../../base/version-skew.ts";
 import { hostText } from "./host-flags.ts";
 import { nodeVersion } from "./versions.ts";
@@ -38,11 +38,7 @@ export function nextNode(
   };
   return nodes
     .filter(({ ID }) => waiting.includes(ID))
-    .sort(
-      (a, b) =>
-        rank(a) - rank(b) ||
-        nodeDisplayName(a).localeCompare(nodeDisplayName(b), "en", { numeric: true }),
-    )[0];
+    .sort((a, b) => rank(a) - rank(b) || compareNames(nodeDisplayName(a), nodeDisplayName(b)))[0];
 }
 
 /** Returns a message if restarting this manager's daemon could break quorum. */
@@ -87,5 +83,5 @@ export function nodeStatusRows(nodes: readonly NodeJson[]): string[][] {
         ? "unreachable"
         : (node.Status.State ?? ""),
     ])
-    .sort(([a = ""], [b = ""]) => a.localeCompare(b, "en", { numeric: true }));
+    .sort(([a = ""], [b = ""]) => compareNames(a, b));
 }

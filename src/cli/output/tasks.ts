@@ -3,6 +3,7 @@ import { pullNoteOf, taskReason } from "../../api/wire/reasons.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { capitalize } from "../../base/capitalize.ts";
 import { elapsedInWords } from "../../base/elapsed.ts";
+import { compareNames } from "../../base/lists.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
 import { parseTime, shortId, truncated } from "../../client/text/units.ts";
 import {
@@ -119,9 +120,7 @@ export function taskRows(
 function sortTasks(tasks: readonly TaskJson[], services: ObjectNames["services"]): TaskJson[] {
   const key = (task: TaskJson): string => taskLabel(task, services);
   return [...tasks].sort(
-    (a, b) =>
-      key(a).localeCompare(key(b), "en", { numeric: true }) ||
-      parseTime(b.CreatedAt) - parseTime(a.CreatedAt),
+    (a, b) => compareNames(key(a), key(b)) || parseTime(b.CreatedAt) - parseTime(a.CreatedAt),
   );
 }
 

@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { checkFlagFile, readBounded, readFlagBytes } from "../../base/flag-file.ts";
+import { compareNames } from "../../base/lists.ts";
 import { formatAge, parseTime } from "../../client/text/units.ts";
 import type { ChangeGuardFlags } from "../../operations/guard/choose-action.ts";
 import { guardedWrite } from "../../operations/guard/guarded-writes.ts";
@@ -122,7 +123,7 @@ function addSecretOrConfigCommands(program: Command, noun: Noun, open: OpenSessi
       const session = open();
       const filters = filterQuery(options.filter);
       const found = await session.client[`${noun}s`].list({ filters });
-      found.sort((a, b) => a.Spec.Name.localeCompare(b.Spec.Name, "en", { numeric: true }));
+      found.sort((a, b) => compareNames(a.Spec.Name, b.Spec.Name));
       const age = (time: string): string => formatAge(session.now() - parseTime(time));
       const rows = found.map((object) => [
         object.ID,

@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import type { ServiceJson } from "../../api/wire/service.ts";
+import { compareNames } from "../../base/lists.ts";
 import { shortId } from "../../client/text/units.ts";
 import { removeServices } from "../../operations/services/write-service.ts";
 import { formatPort } from "../../project/values/ports.ts";
@@ -146,7 +147,7 @@ export function printServices(
   services: ServiceJson[],
   options: ListingFlags,
 ): void {
-  services.sort((a, b) => a.Spec.Name.localeCompare(b.Spec.Name, "en", { numeric: true }));
+  services.sort((a, b) => compareNames(a.Spec.Name, b.Spec.Name));
   const rows = services.map((service) => [
     options.trunc === false ? service.ID : shortId(service.ID),
     service.Spec.Name,

@@ -3,6 +3,7 @@ import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { ExpiryJson } from "../../api/wire/expiry.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { ClusterError } from "../../base/errors.ts";
+import { compareNames } from "../../base/lists.ts";
 import { timeText } from "../../client/text/volume-texts.ts";
 import { listExpiries } from "../../operations/stacks/expiries.ts";
 import { checkStackName } from "../../project/names.ts";
@@ -121,7 +122,7 @@ function stackRows(services: readonly ServiceJson[], expiries: readonly ExpiryJs
     if (name !== "") counts.set(name, (counts.get(name) ?? 0) + 1);
   }
   return [...counts]
-    .sort(([a], [b]) => a.localeCompare(b, "en", { numeric: true }))
+    .sort(([a], [b]) => compareNames(a, b))
     .map(([name, count]) => [name, String(count), "Swarm", expiryTexts.get(name) ?? ""]);
 }
 

@@ -6,6 +6,7 @@ import type {
   ServiceMetricsJson,
   TaskMetricsJson,
 } from "../../api/wire/metrics.ts";
+import { compareNames } from "../../base/lists.ts";
 import { formatBytes, formatMemory } from "../../base/size.ts";
 import { type Selection, type SortKey, trafficKeys, type View } from "./selection.ts";
 
@@ -129,8 +130,6 @@ const nodeTaskTotals: readonly TopColumn[] = [
   memoryShare,
 ];
 
-const nameCollator = new Intl.Collator("en", { numeric: true });
-
 /** The columns of a view. If `rows` is given, optional columns without values are omitted. */
 export function columnsOf(view: View, withTraffic: boolean, rows?: readonly Row[]): TopColumn[] {
   const rest = withTraffic ? [...activity, ...traffic] : activity;
@@ -183,7 +182,7 @@ export function rowsOf(metrics: ClusterMetricsJson, selection: Selection): Row[]
       (row) => !services || view === "nodes" || services.some((service) => belongsTo(row, service)),
     )
     .filter(({ Name }) => Name.toLowerCase().includes(selection.name.toLowerCase()))
-    .sort((a, b) => rank(b) - rank(a) || nameCollator.compare(a.Name, b.Name));
+    .sort((a, b) => rank(b) - rank(a) || compareNames(a.Name, b.Name));
   return selection.isReversed ? rows.reverse() : rows;
 }
 

@@ -1,3 +1,4 @@
+import { compareNames } from "../../base/lists.ts";
 import { formatBytes } from "../../base/size.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
@@ -56,7 +57,7 @@ async function printBackups(
   }
   notes.push(...restoreLimitNotes(backups));
   const rows = backups
-    .sort((a, b) => a.Volume.localeCompare(b.Volume, "en", { numeric: true }))
+    .sort((a, b) => compareNames(a.Volume, b.Volume))
     .map(({ ID, Volume, Time, Size, Hostname, Foreign }) => [
       shortBackupId(ID),
       Volume,

@@ -1,4 +1,5 @@
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
+import { compareNames } from "../../base/lists.ts";
 import { formatBytes } from "../../base/size.ts";
 import { escapeControl } from "../../client/text/escape-control.ts";
 import {
@@ -29,7 +30,7 @@ export async function listClusterVolumes(session: Session, options: ListingFlags
   const filters = filterQuery(options.filter);
   const volumes = await session.client.clusterVolumes.list({ filters });
   const key = ({ ID, Hostname }: ClusterVolumeJson): string => `${ID} ${Hostname}`;
-  volumes.sort((a, b) => key(a).localeCompare(key(b), "en", { numeric: true }));
+  volumes.sort((a, b) => compareNames(key(a), key(b)));
   const nowMs = session.now();
   const rows = options.quiet
     ? [...new Set(volumes.map(({ ID }) => ID))].map((id) => [id])

@@ -1,6 +1,7 @@
 import { type Command, Option } from "commander";
 import type { VolumeJson } from "../../api/wire/volume.ts";
 import { failedPrecondition } from "../../base/errors.ts";
+import { compareNames } from "../../base/lists.ts";
 import { formatBytes } from "../../base/size.ts";
 import { hasStatus, ignoring } from "../../client/routes/api-error.ts";
 import { getVolumes } from "../../operations/stacks/volume-calls.ts";
@@ -96,7 +97,7 @@ export function addVolumeCommands(program: Command, open: OpenSession): void {
       const filters = filterQuery(options.filter);
       const { Volumes } = await session.client.volumes.list({ filters });
       const rows = (Volumes ?? [])
-        .sort((a, b) => a.Name.localeCompare(b.Name, "en", { numeric: true }))
+        .sort((a, b) => compareNames(a.Name, b.Name))
         .map((listed) => [
           listed.Name,
           listed.Driver,

@@ -1,6 +1,7 @@
 import type { DiskUseJson, NodeDiskJson, NodePruneJson } from "../../api/wire/disks.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
+import { compareNames } from "../../base/lists.ts";
 import type { DiskOrder } from "../../gen/skep/DiskOrder.ts";
 import type { DiskReport } from "../../gen/skep/DiskReport.ts";
 import type { DiskUse } from "../../gen/skep/DiskUse.ts";
@@ -70,7 +71,7 @@ async function collectReports(
   // The first call starts the command on all nodes. Further calls with the same ID collect the reports.
   const poll = () => cluster.checkDisks(command).catch(rethrowWithAdvice);
   const { reports } = await pollUntilComplete(poll, clock, signal);
-  return reports.toSorted((a, b) => a.hostname.localeCompare(b.hostname, "en", { numeric: true }));
+  return reports.toSorted((a, b) => compareNames(a.hostname, b.hostname));
 }
 
 function rethrowWithAdvice(cause: unknown): never {

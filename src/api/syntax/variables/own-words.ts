@@ -19,7 +19,7 @@ const serviceKey = /(?<=^|\s)services\.[\w-]+\.[\w-]+/g;
 
 /** Whether any of Skep's messages contains the text. */
 export function isInMessages(text: string): boolean {
-  return messages.includes(text);
+  return messages().includes(text);
 }
 
 /**
@@ -38,7 +38,7 @@ export function ownWordsIn(message: string): Span[] {
 }
 
 function ownWordsInLine(line: string): Span[] {
-  const templates = messages
+  const templates = messages()
     .split("\n")
     // Most templates fail this test, which is much faster than splitting them.
     .filter((template) => line.includes(/[^\t]{1,16}/.exec(template)?.[0] ?? ""))
@@ -95,7 +95,7 @@ function match(text: string, parts: readonly string[]): Span[] | undefined {
 // read in two ways, so neither word counts.
 function ownWordOfClause(clause: string): Span[] {
   const [first = "", ...rest] = clause.split(" ");
-  const isTemplate = (...words: string[]) => messages.includes(`\n${words.join(" ")}\n`);
+  const isTemplate = (...words: string[]) => messages().includes(`\n${words.join(" ")}\n`);
   if (rest.length === 0) return [];
   if (isTemplate(placeholder, ...rest))
     return /^\d+$/.test(first) ? [{ start: first.length, end: clause.length }] : [];

@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import { volumeSettingsIn } from "../../../api/syntax/volume-labels.ts";
 import type { NodeJson } from "../../../api/wire/node.ts";
 import { errorMessage, invalidArgument } from "../../../base/errors.ts";
+import { compareNames } from "../../../base/lists.ts";
 import { waitUntilEmpty } from "../../../operations/nodes/await-drain.ts";
 import { readLeavingVolumes } from "../../../operations/nodes/leaving-volumes.ts";
 import { warnOfLocalData } from "../../../operations/nodes/local-data.ts";
@@ -128,7 +129,7 @@ async function preflight(
   const ids: string[] = [];
   for (const ref of refs) ids.push((await readNode(session, await nodeRefOf(session, ref))).ID);
   const nodes = (await readNodes(session)).sort((a, b) =>
-    nodeDisplayName(a).localeCompare(nodeDisplayName(b), "en", { numeric: true }),
+    compareNames(nodeDisplayName(a), nodeDisplayName(b)),
   );
   const named = nodes.filter(({ ID }) => refs.length === 0 || ids.includes(ID));
   session.print(`Checking ${named.map(nodeDisplayName).join(", ")}`);

@@ -1,8 +1,16 @@
 import { hiddenValue } from "../../../api/syntax/diff-values.ts";
+import { memoize } from "../../../base/memoize.ts";
 import { messages } from "../../../gen/messages.ts";
 
-/** Every word of Skep's messages. */
-const vocabulary = new Set(messages.toLowerCase().match(/[a-z]+(?:['-][a-z]+)*/g));
+/** Every word of Skep's messages. Most daemons never need them. */
+const vocabularyOf = memoize(
+  (catalog: typeof messages) =>
+    new Set(
+      catalog()
+        .toLowerCase()
+        .match(/[a-z]+(?:['-][a-z]+)*/g),
+    ),
+);
 /** The words after which a message names an object. */
 const namingWord =
   /^(service|job|task|stack|node|manager|worker|on|volume|network|image|secret|config|site|route|backup|container)s?$/i;
@@ -59,6 +67,7 @@ export function withoutForeignCause(message: string): string {
 
 function isHarmless(word: string, previous: string): boolean {
   const plain = word.replace(/^[A-Z]+$|^[A-Z]/, (capitals) => capitals.toLowerCase());
+  const vocabulary = vocabularyOf(messages);
   if (word === "" || vocabulary.has(plain) || vocabulary.has(plain.replace(/s$/, ""))) return true;
   if (quantity.test(word) || /^`?(skep |docker |systemctl restart skepd$)/.test(word)) return true;
   return namingWord.test(previous) && objectName.test(word);

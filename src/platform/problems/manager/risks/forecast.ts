@@ -1,4 +1,5 @@
 import type { Clock } from "../../../../base/clock.ts";
+import { compareNames } from "../../../../base/lists.ts";
 import type { Forecast } from "../../../../gen/skep/Forecast.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { NodeForecast } from "../../../../gen/skep/NodeForecast.ts";
@@ -103,8 +104,7 @@ export function* forecastSteps(
       addresses: addressRisks(simulated, node, request.sites),
     });
   }
-  const { compare } = new Intl.Collator("en", { numeric: true });
-  nodes.sort((a, b) => compare(a.hostname, b.hostname));
+  nodes.sort((a, b) => compareNames(a.hostname, b.hostname));
   return { nodes, expiries: yield* expiryRisks(view, selected, agreedMs) };
 }
 

@@ -1,5 +1,5 @@
 import { routeName } from "../../../../api/syntax/routes/route-text.ts";
-import { fewNames } from "../../../../base/lists.ts";
+import { compareNames, fewNames } from "../../../../base/lists.ts";
 import type { ListedProxy } from "../../../../gen/skep/ListedProxy.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
@@ -27,7 +27,7 @@ export function listProxies(view: StoreView): ListedProxy[] {
         status: description.proxy ?? null,
       };
     })
-    .sort((a, b) => a.hostname.localeCompare(b.hostname, "en", { numeric: true }));
+    .sort((a, b) => compareNames(a.hostname, b.hostname));
 }
 
 /** Warns about anything that keeps nodes from serving routes. Nodes with the same problem share a warning. */

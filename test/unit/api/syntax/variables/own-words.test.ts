@@ -38,7 +38,7 @@ table("a message", masks.message, {
 
 describe("each message in the source", function () {
   this.timeout(120_000);
-  const templates = messages.split("\n");
+  const templates = messages().split("\n");
   const wordMasks = masksOf(words);
 
   it("is unchanged if the stored values are ordinary words", () => {
