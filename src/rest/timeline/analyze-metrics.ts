@@ -7,6 +7,7 @@ import type {
   SubjectTimeSeriesJson,
   TimeSeriesResponseJson,
 } from "../../api/wire/history.ts";
+import { collectGarbage } from "../../base/collect-garbage.ts";
 import type { TimeSeriesQuery } from "../history/read-time-series.ts";
 import { findAnomalies } from "./anomalies.ts";
 import { findMetricGaps } from "./gaps.ts";
@@ -32,8 +33,11 @@ export interface MetricsAnalysis {
   readonly isScopeKnown: boolean;
 }
 
-/** The number of time steps that are requested for the analyzed range. */
-const points = 360;
+/**
+ * The number of time steps that are requested for the analyzed range. Above `subjectsAtMax`, it falls as the subjects
+ * grow, because each page of subjects reads all rows of the range again.
+ */
+const resolution = { pointsMax: 360, pointsMin: 60, subjectsAtMax: 100 };
 /** The week before the range, from which the usual values are derived. */
 const baselineWeek = { stepSeconds: 4 * 3_600, points: 42 };
 /** Extra time that is read before the range, so that a rise at the very start of the range is detected. */
@@ -68,7 +72,8 @@ export async function analyzeMetrics(
   query: TimelineQuery,
 ): Promise<MetricsAnalysis> {
   const { since, until } = query;
-  const range = { since: await findFirstSampleTime(read, query), until };
+  const points = pointsFor(await countSubjects(read, query));
+  const range = { since: await findFirstSampleTime(read, query, points), until, points };
   const { steps, subjects: inScope } = await analyzeSubjects(read, {
     ...query,
     ...range,
@@ -106,6 +111,21 @@ export async function analyzeMetrics(
   };
 }
 
+/** The number of time steps for so many services and nodes. */
+function pointsFor(subjects: number): number {
+  const { pointsMax, pointsMin, subjectsAtMax } = resolution;
+  return Math.min(
+    pointsMax,
+    Math.max(pointsMin, Math.floor((pointsMax * subjectsAtMax) / subjects)),
+  );
+}
+
+async function countSubjects(read: ReadPage, query: TimelineQuery): Promise<number> {
+  const points = resolution.pointsMin;
+  const { Subjects, OmittedSubjects } = await read({ ...query, points, measures: presenceMetrics });
+  return Subjects.length + OmittedSubjects;
+}
+
 async function analyzeSubjects(
   read: ReadPage,
   query: TimeSeriesQuery & { readonly since: number },
@@ -113,7 +133,7 @@ async function analyzeSubjects(
   const baseline = await readBaselineWeek(read, query);
   const subjects: SubjectAnalysis[] = [];
   let steps: Pick<TimeSeriesResponseJson, "Times" | "StepSeconds"> = { Times: [], StepSeconds: 0 };
-  for await (const { Subjects, Times, StepSeconds } of pages(read, { ...query, points })) {
+  for await (const { Subjects, Times, StepSeconds } of pages(read, query)) {
     steps = { Times, StepSeconds };
     for (const subject of Subjects) {
       await nextTurn(); // Yields to the event loop.
@@ -128,7 +148,11 @@ async function analyzeSubjects(
 
 // Starting at the first sample gives finer steps when the scope is younger than the range. One empty step is kept to
 // show the gap.
-async function findFirstSampleTime(read: ReadPage, query: TimelineQuery): Promise<number> {
+async function findFirstSampleTime(
+  read: ReadPage,
+  query: TimelineQuery,
+  points: number,
+): Promise<number> {
   const leadSeconds = Math.max(lead.secondsMin, lead.share * (query.until - query.since));
   const since = Math.max(0, query.since - leadSeconds);
   let first = Infinity;
@@ -161,6 +185,8 @@ async function* pages(
   do {
     const page = await read({ ...query, after });
     yield page;
+    // Otherwise V8 lets the heap grow by the size of all pages.
+    if (page.Next !== undefined) collectGarbage("young");
     after = page.Next;
   } while (after !== undefined);
 }

@@ -58,6 +58,7 @@ export function findAnomalies(
 
 /** For a metric that counts events, such as OOM kills, any event is an anomaly. The extreme is their total. */
 function findCountEpisodes(sums: TimeSeriesJson): Episode[] {
+  if (!sums.some(Boolean)) return [];
   return mergeRuns(sums.map((sum) => (sum ?? 0) > 0)).map((run) => ({
     ...run,
     usual: 0,
@@ -75,6 +76,9 @@ function findRises(
   const { always: alwaysHigh = Infinity, isLevel } = rule;
   const meanMax = Math.min(range.meanMax, alwaysHigh);
   const peakMax = isLevel ? Math.min(range.peakMax, alwaysHigh) : range.peakMax;
+  const isUsual = (mean: number | null, index: number) =>
+    (mean ?? 0) <= meanMax && (Peak[index] ?? 0) <= peakMax;
+  if (Mean.every(isUsual)) return [];
   const isHigh = keepSustained(Mean.map((mean) => (mean ?? 0) > meanMax));
   const isBaselineHigh = (range.value ?? 0) >= alwaysHigh;
   const usual = isBaselineHigh ? null : range.value;
@@ -87,8 +91,9 @@ function findRises(
 }
 
 function findFalls(means: TimeSeriesJson, { meanMin, value }: UsualRange): Episode[] {
-  const isLow = keepSustained(means.map((mean) => mean !== null && mean < meanMin));
-  return mergeRuns(isLow).map((run) => {
+  const isLow = (mean: number | null) => mean !== null && mean < meanMin;
+  if (!means.some(isLow)) return [];
+  return mergeRuns(keepSustained(means.map(isLow))).map((run) => {
     const extreme = Math.min(...valuesIn(means, run));
     // `meanMin` is a quarter of the level from which a fall counts.
     const usual = Math.max(value ?? 0, 4 * meanMin);
