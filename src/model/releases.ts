@@ -1,4 +1,5 @@
 import { stackLabel } from "../api/syntax/stack-label.ts";
+import { memoize } from "../base/memoize.ts";
 import type { Annotations } from "../gen/skep/Annotations.ts";
 import type { Release } from "../gen/skep/Release.ts";
 import { imagesOfSpec } from "./images/spec-images.ts";
@@ -62,9 +63,11 @@ export const completionCondition = "service_completed_successfully";
 
 /** Whether one of the steps waits until the service of this name has completed. */
 export function isAwaited(steps: readonly Release["steps"][number][], name: string): boolean {
-  return steps.some(({ dependsOn }) =>
-    dependsOn.some(
-      ({ service, condition }) => service === name && condition === completionCondition,
-    ),
-  );
+  return awaitedNamesOf(steps).has(name);
 }
+
+const awaitedNamesOf = memoize((steps: readonly Release["steps"][number][]) => {
+  const dependencies = steps.flatMap(({ dependsOn }) => dependsOn);
+  const awaited = dependencies.filter(({ condition }) => condition === completionCondition);
+  return new Set(awaited.map(({ service }) => service));
+});

@@ -73,6 +73,10 @@ export class LiveView implements StoreView {
   volumesNamed(name: string): readonly Volume[] {
     return [...this.#tables.volume.named.get(name)];
   }
+
+  volumesUsedBy(serviceName: string): readonly Volume[] {
+    return [...this.#tables.volume.byUser.get(serviceName)];
+  }
 }
 
 /** The objects whose id starts with `prefix`, sorted by id. */

@@ -32,6 +32,8 @@ export interface StoreView {
   servicesUsingConfig(configId: string): readonly Service[];
   /** Several volumes have one name if their services run on different nodes. */
   volumesNamed(name: string): readonly Volume[];
+  /** The volumes that list the service among their present or former users. */
+  volumesUsedBy(serviceName: string): readonly Volume[];
 }
 
 /** A view that includes its own changes. They become visible to others when the transaction is committed. */

@@ -105,11 +105,11 @@ export class OverlayTransaction implements Transaction {
       : tableOf(this.#base, table).get(id);
   }
 
-  *all<T extends TableName>(table: T): Iterable<ObjectOf[T]> {
-    for (const object of tableOf(this.#base, table).values()) {
-      if (!this.#touched[table].has(object.id)) yield object;
-    }
-    yield* tableOf(this.#overlay, table).values();
+  all<T extends TableName>(table: T): Iterable<ObjectOf[T]> {
+    const [stored, touched] = [tableOf(this.#base, table), this.#touched[table]];
+    if (touched.size === 0) return stored.values();
+    const untouched = stored.toArray().filter(({ id }) => !touched.has(id));
+    return untouched.concat(tableOf(this.#overlay, table).toArray());
   }
 
   count(table: TableName): number {
@@ -161,6 +161,10 @@ export class OverlayTransaction implements Transaction {
 
   volumesNamed(name: string): readonly Volume[] {
     return this.#merged("volume", (tables) => tables.volume.named.get(name));
+  }
+
+  volumesUsedBy(serviceName: string): readonly Volume[] {
+    return this.#merged("volume", (tables) => tables.volume.byUser.get(serviceName));
   }
 
   #write<T extends TableName>(

@@ -65,10 +65,10 @@ export function findManagedVolumes(view: VolumeView, service: DataOwner): FoundM
   const prefix = managedPrefixOf(managedSlot);
   const found = new Map<string, FoundManagedVolume>();
   const sharedNames = sharedVolumeNamesOf(managedSlot);
+  // A job has no managed volumes apart from shared project files.
+  const isCandidate = ({ name }: Pick<Volume, "name">) =>
+    (name.startsWith(prefix) && !isJob(service)) || sharedNames.includes(name);
   const add = ({ name, labels }: Pick<Volume, "name" | "labels">): void => {
-    // A job has no managed volumes apart from shared project files.
-    const isCandidate = (name.startsWith(prefix) && !isJob(service)) || sharedNames.includes(name);
-    if (!isCandidate) return;
     // The name ends in a six-digit hash and an optional slot number.
     const match = /-[0-9a-f]{6}(?:-(\d{1,5}))?$/.exec(name);
     const isOfOtherStack = (labels[stackLabel] ?? managedSlot.stack) !== managedSlot.stack;
@@ -79,12 +79,12 @@ export function findManagedVolumes(view: VolumeView, service: DataOwner): FoundM
     found.set(name, { name, slot: Number(match[1] ?? 1), path, record });
   };
   const volumes = [...view.all("volume")];
-  const discarded = new Set(volumes.flatMap(({ discardedCopyIds }) => discardedCopyIds));
+  const isDiscarded = (id: string) => volumes.some((each) => each.discardedCopyIds.includes(id));
   for (const node of view.all("node")) {
-    for (const copy of inventoryOf(node)?.copies ?? [])
-      if (copy.state === "COPY_ACTIVE" && !copy.isEmpty && !discarded.has(copy.id)) add(copy);
+    for (const copy of inventoryOf(node)?.copies.filter(isCandidate) ?? [])
+      if (copy.state === "COPY_ACTIVE" && !copy.isEmpty && !isDiscarded(copy.id)) add(copy);
   }
-  for (const volume of volumes)
+  for (const volume of volumes.filter(isCandidate))
     if (volume.home || volume.transfer || volume.mayHaveBackup) add(volume);
   if (!isJob(service)) addDestinations(found, volumes, service, managedSlot);
   for (const data of expectedDatabaseData(view, service))

@@ -2,6 +2,7 @@ import { posix } from "node:path";
 import { programOf } from "../../api/syntax/image-program.ts";
 import { imageLabel } from "../../api/syntax/stack-label.ts";
 import { overlapsAny } from "../../api/syntax/storage-path.ts";
+import { memoize } from "../../base/memoize.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { ServedImage } from "../../gen/skep/ServedImage.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
@@ -15,7 +16,7 @@ import { volumePolicyOf } from "../mounts/volume-policy.ts";
 export type VolumePaths = (image: string) => readonly string[] | undefined;
 
 /** The spec's image, and the files that it uses. */
-export function servedImageOf(spec: ServiceSpec): ServedImage {
+export const servedImageOf = memoize((spec: ServiceSpec): ServedImage => {
   const { image = "", env = [] } = spec.task?.container ?? {};
   const { isDatabase, directory, isDirectoryExplicit } = databaseOf(spec);
   return {
@@ -31,7 +32,7 @@ export function servedImageOf(spec: ServiceSpec): ServedImage {
     isDirectoryExplicit,
     pgdata: (isDatabase && env.find((entry) => entry.startsWith("PGDATA="))) || "",
   };
-}
+});
 
 /** Whether `later` works on the files of `earlier`. If not, those are intact, and only the earlier image finds them. */
 export function usesSameFiles(

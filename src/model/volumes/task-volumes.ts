@@ -1,4 +1,5 @@
 import { mergeLabels } from "../../api/syntax/project-files/marks.ts";
+import { memoize } from "../../base/memoize.ts";
 import type { KeptVolume } from "../../gen/skep/KeptVolume.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { Service } from "../../gen/skep/Service.ts";
@@ -26,11 +27,17 @@ export interface NamedVolume {
  */
 export type TaskOfSlot = Pick<Task, "spec" | "serviceId" | "serviceAnnotations" | "slot" | "kept">;
 
+type SlotOwner = Pick<Service, "id" | "spec" | "kept">;
+
 /** Template errors are expensive. After this many, a task's remaining templates are skipped. */
 const failuresMax = 4;
 
 const none: readonly never[] = [];
-const cache = new WeakMap<TaskOfSlot, readonly NamedVolume[]>();
+const volumesOf = memoize((task: TaskOfSlot): readonly NamedVolume[] =>
+  findVolumes(task, task.spec?.container?.mounts ?? []),
+);
+/** Most decisions ask about the first slot. They get the same object, so its volumes are found only once. */
+const firstTaskOf = memoize((service: SlotOwner) => newTaskOfSlot(service, 1));
 
 /** Whether the spec may have a `NamedVolume`. This is cheap enough for every task. */
 export function hasNamedVolumes(spec: TaskSpec | null | undefined): boolean {
@@ -44,10 +51,7 @@ export function mayHaveStorage(spec: TaskSpec | null | undefined): boolean {
 
 /** The named volumes of a task. Names that depend on the node or on the task's id are left out. */
 export function namedVolumesOf(task: TaskOfSlot): readonly NamedVolume[] {
-  if (!hasNamedVolumes(task.spec) && !task.kept) return none;
-  const volumes = cache.get(task) ?? findVolumes(task, task.spec?.container?.mounts ?? []);
-  cache.set(task, volumes);
-  return volumes;
+  return hasNamedVolumes(task.spec) || task.kept ? volumesOf(task) : none;
 }
 
 /** The task's volume with this name, if it has one. */
@@ -66,10 +70,11 @@ export function volumeOfMount(task: TaskOfSlot, mount: Mount): NamedVolume | und
 }
 
 /** Represents the task that the service would create in a slot. */
-export function taskOfSlot(
-  service: Pick<Service, "id" | "spec" | "kept">,
-  slot: number,
-): TaskOfSlot {
+export function taskOfSlot(service: SlotOwner, slot: number): TaskOfSlot {
+  return slot === 1 ? firstTaskOf(service) : newTaskOfSlot(service, slot);
+}
+
+function newTaskOfSlot(service: SlotOwner, slot: number): TaskOfSlot {
   return {
     spec: service.spec?.task ?? null,
     serviceId: service.id,

@@ -109,9 +109,7 @@ export function platformLeader(deps: PlatformLeaderDeps) {
     },
     {
       messageFor: () => hostPaths.sessionFields(),
-      onEvents(events) {
-        for (const event of events) hostPaths.apply(event);
-      },
+      onEvents: (events) => hostPaths.apply(events),
     },
     {
       messageFor: (nodeId) => floatingAddresses.commandsFor(nodeId),

@@ -20,7 +20,7 @@ const triedNodesMax = 16;
 /** The volume's node, if it is down and a policy covers the volume. */
 export function missingHostOf(view: StoreView, volume: Volume): Node | undefined {
   const node = view.get("node", volume.home?.nodeId ?? "");
-  return isDown(node) && restorePolicyOf(view, volume) ? node : undefined;
+  return node && isDown(node) && restorePolicyOf(view, volume) ? node : undefined;
 }
 
 /** Updates the outages of all volumes from a round of probes, and starts the restores that are due. */

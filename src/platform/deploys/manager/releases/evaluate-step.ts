@@ -41,7 +41,7 @@ import {
 } from "../../../monitoring/manager/service-status/texts.ts";
 import { suspectRoutes } from "../../../sites/manager/traffic/evaluate-routes.ts";
 import { conflictFailure } from "./file-conflicts.ts";
-import { allUpAtMs, crashGraceUntilMs } from "./first-start.ts";
+import type { StartupTimes } from "./first-start.ts";
 import { excusedSlots } from "./release-terms.ts";
 
 export const dependsOnConditions = ["service_started", "service_healthy", completionCondition];
@@ -103,13 +103,18 @@ export function hasSpec({ spec }: Service, expected: ServiceSpec | null): boolea
 }
 
 /** The wait for a step's service, starting when the step began. */
-export function waitOfStep(view: StoreView, release: Release, step: ReleaseStep, nowMs: number) {
+export function waitOfStep(
+  release: Release,
+  step: ReleaseStep,
+  nowMs: number,
+  times: StartupTimes,
+) {
   return {
     sinceMs: timestampMs(step.begunAt),
     timeoutMs: release.timeoutMs,
     nowMs,
     damage: step.damage,
-    crashGraceUntilMs: () => crashGraceUntilMs(view, release, step, nowMs),
+    crashGraceUntilMs: () => times.crashGraceUntilMs(step),
   };
 }
 
@@ -120,8 +125,9 @@ export function evaluateStep(
   step: ReleaseStep,
   service: Service,
   nowMs: number,
+  times: StartupTimes,
 ): Verdict {
-  const wait = waitOfStep(view, release, step, nowMs);
+  const wait = waitOfStep(release, step, nowMs, times);
   const state = service.updateStatus?.state ?? "";
   // A ROLLBACK state means failure only in a deploy (`rollbackTo` is 0). A rollback release causes it on purpose.
   const isRolledBack =
@@ -141,7 +147,7 @@ export function evaluateStep(
   // The tasks are up, but the routes of a new service must also respond.
   const suspicion = suspectRoutes(service, step.routeCheck, {
     upAtMs: evaluateService(view, service, nowMs).upAtMs,
-    allUpAtMs: allUpAtMs(view, release, nowMs),
+    allUpAtMs: times.allUpAtMs(),
     crashGraceUntilMs: wait.crashGraceUntilMs(),
   });
   if (!suspicion) return verdict;

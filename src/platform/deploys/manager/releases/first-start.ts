@@ -15,17 +15,38 @@ import { lastRunOf } from "./last-run.ts";
 /** The time allowed for initialization. Without a health check there is no way to tell when it has finished. */
 const setupMs = 120_000;
 
-/** Until when crashes of a new service are tolerated, because another service may still be initializing. */
-export function crashGraceUntilMs(
-  view: StoreView,
-  release: Release,
-  step: ReleaseStep,
-  nowMs: number,
-): number {
-  if (step.action !== "STEP_CREATE") return 0;
+/** The times that depend on all services of a release. */
+export interface StartupTimes {
+  /** When the last service became ready. A site may need any of them, even without `depends_on`. */
+  allUpAtMs(): number;
+  /** Until when crashes of a new service are tolerated, because another service may still be initializing. */
+  crashGraceUntilMs(step: ReleaseStep): number;
+}
+
+/** Evaluates the services once, when the first step asks. The result must not outlive the state of the view. */
+export function startupTimesOf(view: StoreView, release: Release, nowMs: number): StartupTimes {
+  let allUp: number | undefined;
+  let latestFirst: { step: ReleaseStep | undefined; atMs: number }[] | undefined;
+  return {
+    allUpAtMs() {
+      allUp ??= allUpAtMs(view, release, nowMs);
+      return allUp;
+    },
+    crashGraceUntilMs(step) {
+      if (step.action !== "STEP_CREATE") return 0;
+      latestFirst ??= setupEndsOf(view, release, nowMs)
+        .map((atMs, index) => ({ step: release.steps[index], atMs }))
+        .sort((a, b) => b.atMs - a.atMs);
+      return latestFirst.find((other) => other.step !== step)?.atMs ?? 0;
+    },
+  };
+}
+
+// For each step, until when its service may be initializing.
+function setupEndsOf(view: StoreView, release: Release, nowMs: number): number[] {
   const isFirst = isFirstDeploy(view, release);
-  const times = release.steps.map((other) => {
-    if (other === step || isJob(other)) return 0;
+  return release.steps.map((other) => {
+    if (isJob(other)) return 0;
     const service = view.get("service", other.serviceId);
     const isNewWithData = other.action === "STEP_CREATE" && requestedPathsOf(other.spec).length > 0;
     if (service === undefined || !(isFirst || isNewWithData)) return 0;
@@ -39,7 +60,6 @@ export function crashGraceUntilMs(
     if (ready < wanted) return Math.min(nowMs, stalledSinceMs) + release.timeoutMs;
     return upAtMs + Math.min(setupMs, release.timeoutMs);
   });
-  return Math.max(...times);
 }
 
 /** Whether to leave a service running when a first deploy fails, because it may be initializing its data. */
@@ -57,8 +77,7 @@ function isFirstDeploy(view: StoreView, { stack }: Release): boolean {
   return !releasesOf(view, stack).some(hasSucceeded);
 }
 
-/** When the last service of the release became ready. A site may need any of them, even without `depends_on`. */
-export function allUpAtMs(view: StoreView, { steps }: Release, nowMs: number): number {
+function allUpAtMs(view: StoreView, { steps }: Release, nowMs: number): number {
   const times = steps.map((step) => {
     const startsNoTasks =
       ["STEP_KEEP", "STEP_RECORD", "STEP_REMOVE"].includes(step.action) || scheduleOf(step);

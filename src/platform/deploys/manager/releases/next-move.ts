@@ -13,6 +13,7 @@ import {
   type Verdict,
   waitOfStep,
 } from "./evaluate-step.ts";
+import { type StartupTimes, startupTimesOf } from "./first-start.ts";
 import { stoppedEarly } from "./handovers.ts";
 import { heldUntilMs } from "./step-runs.ts";
 import { closedGateOf, isChangedMeanwhile } from "./transient-gates.ts";
@@ -34,9 +35,6 @@ export type Move =
 export function nextMove(release: Release, view: StoreView, nowMs: number): Move {
   if (release.isTransient) return nextTransientMove(release, view, nowMs);
   if (release.state === "RELEASE_UNDOING") return nextUndo(release, view, nowMs);
-  const startedStepVerdicts = release.steps.flatMap(
-    (step) => evaluateStepIfStarted(release, step, view, nowMs) ?? [],
-  );
   const pending = release.steps.filter(isPending);
   const [step] = pending;
   const nextNonRemoval = pending.find(({ action }) => action !== "STEP_REMOVE");
@@ -44,7 +42,10 @@ export function nextMove(release: Release, view: StoreView, nowMs: number): Move
     nextNonRemoval === undefined
       ? []
       : gatesOf(release, nextNonRemoval, view, nowMs).map((gate) => gate.verdict);
-  const all = [...startedStepVerdicts, ...dependencyVerdicts];
+  const areGatesOpen = dependencyVerdicts.every(({ kind }) => kind === "done");
+  if (step !== undefined && areGatesOpen && continuesFullBatch(release, step))
+    return { kind: "begin", steps: batchStartingAt(release, step) };
+  const all = [...evaluateStartedSteps(release, view, nowMs).values(), ...dependencyVerdicts];
   const failure = all.find((verdict) => verdict.kind === "failed");
   if (failure !== undefined) return { ...failure, kind: "fail" };
   // Trailing removals and deferred steps wait until all other steps have succeeded. An earlier removal waits until the step after it can
@@ -60,12 +61,27 @@ export function nextMove(release: Release, view: StoreView, nowMs: number): Move
   return { kind: "wait", untilMs: Math.min(...times) };
 }
 
-/** Returns undefined for a step that has started no tasks. */
-export function evaluateStepIfStarted(
+/** The verdicts of the steps that have started tasks, in their order. */
+export function evaluateStartedSteps(
+  release: Release,
+  view: StoreView,
+  nowMs: number,
+): Map<ReleaseStep, Verdict> {
+  const times = startupTimesOf(view, release, nowMs);
+  const verdicts = new Map<ReleaseStep, Verdict>();
+  for (const step of release.steps) {
+    const verdict = evaluateStepIfStarted(release, step, view, nowMs, times);
+    if (verdict !== undefined) verdicts.set(step, verdict);
+  }
+  return verdicts;
+}
+
+function evaluateStepIfStarted(
   release: Release,
   step: ReleaseStep,
   view: StoreView,
   nowMs: number,
+  times: StartupTimes,
 ): Verdict | undefined {
   if (step.action === "STEP_REMOVE" || step.serviceId === "") return undefined;
   const service = serviceOfStep(view, step);
@@ -76,7 +92,7 @@ export function evaluateStepIfStarted(
   // STEP_RECORD only stores a spec, without running it.
   if (step.begunAt === null || step.action === "STEP_RECORD") return undefined;
   if (step.staysStopped && service.stopped) return { kind: "done" };
-  return evaluateStep(view, release, step, service, nowMs);
+  return evaluateStep(view, release, step, service, nowMs, times);
 }
 
 /**
@@ -99,6 +115,7 @@ export function gatesOf(
     timestampMs(meta?.createdAt),
     ...steps.map(({ begunAt }) => timestampMs(begunAt)),
   );
+  const times = startupTimesOf(view, release, nowMs);
   return [...inherited, ...step.dependsOn].flatMap(({ service: name, condition }) => {
     const dependency = byName.get(name);
     const service = dependency && serviceOfStep(view, dependency);
@@ -114,7 +131,7 @@ export function gatesOf(
       dependency.action === "STEP_KEEP" && (runsOnce(steps, dependency) || service.lastRun);
     if (isLeftAlone && release.origin?.inputs?.basedOn) return [];
     const sinceMs = dependency.begunAt ? timestampMs(dependency.begunAt) : lastProgressMs;
-    const wait = { ...waitOfStep(view, release, dependency, nowMs), sinceMs };
+    const wait = { ...waitOfStep(release, dependency, nowMs, times), sinceMs };
     return { service: name, verdict: evaluateGoal(view, service, condition, wait) };
   });
 }
@@ -138,13 +155,20 @@ function nextTransientMove(release: Release, view: StoreView, nowMs: number): Mo
 function batchStartingAt({ steps }: Release, first: ReleaseStep): ReleaseStep[] {
   const index = steps.indexOf(first);
   const next = steps.slice(index, index + stepsAtOnceMax);
-  const end = next.findIndex(
-    ({ action, dependsOn, isDeferred }, offset) =>
-      (offset > 0 && isDeferred) ||
-      action !== first.action ||
-      !isDeepStrictEqual(dependsOn, first.dependsOn),
-  );
+  const end = next.findIndex((step, offset) => offset > 0 && !mayJoin(step, first));
   return end < 0 ? next : next.slice(0, end);
+}
+
+// Whether only the limit of a move has kept the step from beginning with those before it. They need no verdict yet.
+function continuesFullBatch({ steps }: Release, step: ReleaseStep): boolean {
+  const index = steps.indexOf(step);
+  const earlier = steps.slice(Math.max(0, index - stepsAtOnceMax), index);
+  const isFull = earlier.length === stepsAtOnceMax && step.action !== "STEP_REMOVE";
+  return isFull && earlier.every((other) => mayJoin(step, other));
+}
+
+function mayJoin({ action, dependsOn, isDeferred }: ReleaseStep, first: ReleaseStep): boolean {
+  return !isDeferred && action === first.action && isDeepStrictEqual(dependsOn, first.dependsOn);
 }
 
 // Steps are undone in reverse order, so that each service's old ports are free again.

@@ -13,7 +13,7 @@ import { withVolumeNote } from "../../../monitoring/manager/service-status/volum
 import { evaluateGoal, runsOnce, serviceOfStep, type Verdict } from "./evaluate-step.ts";
 import { retainedImageText } from "./kept-images.ts";
 import { lastRunOf } from "./last-run.ts";
-import { evaluateStepIfStarted, gatesOf } from "./next-move.ts";
+import { evaluateStartedSteps, gatesOf } from "./next-move.ts";
 import { isOnlyWatched } from "./only-watched.ts";
 import { mayFinishUntilMs, stopsUntilMs, unstoppedTasksOf } from "./step-runs.ts";
 import { closedGateOf, nextStepIndex } from "./transient-gates.ts";
@@ -28,10 +28,12 @@ export function progressOf(release: Release, view: StoreView, nowMs: number): St
   if (release.failure !== null)
     return steps.flatMap((step) => undoProgress(release, step, view, nowMs));
   const next = steps.find(({ action, begunAt }) => action !== "STEP_REMOVE" && begunAt === null);
+  const isDeployed = release.state === "RELEASE_DEPLOYED";
+  const verdicts = isDeployed ? undefined : evaluateStartedSteps(release, view, nowMs);
   return steps.flatMap((step) => {
     if (step.action === "STEP_REMOVE") return [];
-    if (release.state === "RELEASE_DEPLOYED") return toProgress(step, view, { kind: "done" });
-    const verdict = evaluateStepIfStarted(release, step, view, nowMs);
+    if (isDeployed) return toProgress(step, view, { kind: "done" });
+    const verdict = verdicts?.get(step);
     if (verdict !== undefined) {
       const progress = toProgress(step, view, verdict);
       return isOnlyWatched(view, release, step, progress) ? { ...progress, isUp: true } : progress;

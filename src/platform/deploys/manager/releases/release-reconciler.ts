@@ -2,7 +2,7 @@ import { activeReleaseOf, stackOfSpec, storedReleasesOf } from "../../../../mode
 import { timestampMs } from "../../../../model/time.ts";
 import { stackOfTask } from "../../../../model/volumes/foreign-task.ts";
 import type { StoreEvent } from "../../../../store/objects.ts";
-import type { Decision, Reconciler } from "../../../../store/reconcile-loop.ts";
+import { type Decision, type Reconciler, restAfter } from "../../../../store/reconcile-loop.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { removeRelease } from "../../../images/manager/removed-builds.ts";
 import type { RouteResponses } from "../../../sites/manager/traffic/route-responses.ts";
@@ -47,7 +47,9 @@ export function releaseReconciler(writes: Writes, routeResponses?: RouteResponse
       const move = nextMove(release, view, context.nowMs);
       if (move.kind === "wait") {
         const wakeAtMs = Math.min(move.untilMs, nextRoutePollMs(release, context.nowMs));
-        return { changes: [], ...(Number.isFinite(wakeAtMs) && { wakeAtMs }) };
+        // Evaluating a step reads about ten objects.
+        const restMs = restAfter(10 * release.steps.length);
+        return { changes: [], restMs, ...(Number.isFinite(wakeAtMs) && { wakeAtMs }) };
       }
       const change = (tx: Transaction) => {
         applyMove(tx, release, move, { ...context, writes });

@@ -62,9 +62,10 @@ export function probeOnly(
   { steps }: Release,
   toProbe: readonly Service[],
 ): Decision["changes"] {
+  const ids = new Set(toProbe.map(({ id }) => id));
   return steps.flatMap((step) => {
     const service = serviceOfStep(view, step);
-    const isProbed = toProbe.some(({ id }) => id === step.serviceId);
+    const isProbed = ids.has(step.serviceId);
     if (service === undefined || Boolean(service.isProbed) === isProbed) return [];
     return (tx: Transaction) => tx.update("service", { ...service, isProbed });
   });

@@ -1,3 +1,4 @@
+import { memoize } from "../../../../base/memoize.ts";
 import type { ReleaseStep } from "../../../../gen/skep/ReleaseStep.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import { activeReleaseOf } from "../../../../model/releases.ts";
@@ -7,10 +8,10 @@ import type { StoreView } from "../../../../store/store-view.ts";
 export type TargetSpecs = ReadonlyMap<string, ServiceSpec | null>;
 
 /** The specs after all steps are deployed. */
-export function deployTargetSpecs(steps: readonly ReleaseStep[]): TargetSpecs {
+export const deployTargetSpecs = memoize((steps: readonly ReleaseStep[]): TargetSpecs => {
   const changing = steps.filter(({ action }) => action !== "STEP_KEEP");
   return new Map(changing.map(({ serviceId, spec }) => [serviceId, spec]));
-}
+});
 
 /** The specs after a failed release is undone. A service that a handover had blocked before it counts as removed. */
 export function undoTargetSpecs(steps: readonly ReleaseStep[]): TargetSpecs {

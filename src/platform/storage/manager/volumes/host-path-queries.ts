@@ -52,8 +52,8 @@ export class HostPathQueries {
     return paths.length === 0 ? {} : { pathQuestion: { paths, round: this.#round } };
   }
 
-  apply(event: StoreEvent): void {
-    if (!mayChangeWatchedPaths(event)) return;
+  apply(events: readonly StoreEvent[]): void {
+    if (!events.some(mayChangeWatchedPaths)) return;
     const before = this.#watched;
     this.#watched = watchedPaths(this.#deps.store.view());
     if (!isDeepStrictEqual(before, this.#watched)) this.#wakeSessions();

@@ -20,7 +20,8 @@ export interface Need {
 export function needsOf(view: StoreView, service: Service): Map<string, Need> {
   const name = nameOf(service);
   const replicas = desiredReplicas(service);
-  const knownSlots = [...view.all("volume")]
+  const knownSlots = view
+    .volumesUsedBy(name)
     .flatMap(({ users }) => users.filter((user) => user.service === name))
     .map(({ slot }) => slot)
     .filter((slot) => slot > 0 && (replicas === 0 || slot <= replicas));

@@ -46,7 +46,7 @@ export function planUsers(view: StoreView, serviceName: string): Volume[] {
     changed.set(volume.id, withUser(volume, user));
   }
   // The volumes that the service no longer needs.
-  for (const volume of view.all("volume")) {
+  for (const volume of view.volumesUsedBy(serviceName)) {
     const user = volume.users.find((candidate) => candidate.service === serviceName);
     if (user === undefined || needs.has(volume.name) || changed.has(volume.id)) continue;
     changed.set(volume.id, withFormerUser(view, volume, user, service));

@@ -5,7 +5,7 @@ import { nameOf } from "../../../../model/object-name.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
 import { mayHaveStorage, namedVolumesOf } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreEvent } from "../../../../store/objects.ts";
-import type { Decision, Reconciler } from "../../../../store/reconcile-loop.ts";
+import { type Decision, type Reconciler, restAfter } from "../../../../store/reconcile-loop.ts";
 import { batchActionsMax } from "../../../../store/store.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { planManagedVolumes } from "../managed/plan-managed.ts";
@@ -26,15 +26,17 @@ const everything = "all/";
 
 /**
  * Tracks which services use which volumes and which nodes hold them, and moves volumes between nodes. The keys are
- * "service/NAME", "volume/ID", and "all/" after a node changes.
+ * "service/NAME", "volume/ID", "prefix/TEXT" for the services whose managed volumes begin with that text, and "all/"
+ * after a node changes.
  */
 export const volumeReconciler: Reconciler = {
   name: "volumes",
   keysOf,
   allKeys: () => [everything],
   reconcile(view, key, context) {
-    if (key === everything) return { changes: [], alsoDecide: [...keysOfAll(view)] };
+    if (key === everything) return expandTo([...keysOfAll(view)]);
     const id = key.slice(key.indexOf("/") + 1);
+    if (key.startsWith("prefix/")) return expandTo([...managedServiceKeys(view, id)]);
     if (key.startsWith("volume/")) return reconcileVolume(view, id, context);
     return { changes: reconcileService(view, id) };
   },
@@ -134,15 +136,12 @@ function* keysOf(event: StoreEvent, view: StoreView): Iterable<string> {
       const names = specs.flatMap((spec) => spec?.annotations?.name ?? []);
       for (const name of names) yield `service/${name}`;
       // Managed volumes inherit the backup settings of their stack.
-      yield* managedServiceKeys(view, `${stackOfSpec(event.object.spec)}_`);
-      for (const { id, users } of view.all("volume")) {
-        if (users.some(({ service }) => names.includes(service))) yield `volume/${id}`;
-      }
+      yield* prefixKeys(`${stackOfSpec(event.object.spec)}_`);
+      for (const { id } of names.flatMap((name) => view.volumesUsedBy(name))) yield `volume/${id}`;
       return;
     }
     case "release":
-      if (event.object.state !== event.previous?.state)
-        yield* managedServiceKeys(view, `${event.object.stack}_`);
+      if (event.object.state !== event.previous?.state) yield* prefixKeys(`${event.object.stack}_`);
       return;
     case "task":
       if (mayHaveManagedVolumes(event.object.spec))
@@ -153,7 +152,7 @@ function* keysOf(event: StoreEvent, view: StoreView): Iterable<string> {
       }
       return;
     case "volume":
-      yield* managedServiceKeys(view, event.object.name);
+      yield* prefixKeys(event.object.name);
       for (const { service } of event.object.users) yield `service/${service}`;
       for (const { id } of view.volumesNamed(event.object.name)) yield `volume/${id}`;
       return;
@@ -162,12 +161,21 @@ function* keysOf(event: StoreEvent, view: StoreView): Iterable<string> {
   }
 }
 
-// The keys of the services whose managed volumes begin like `name`: with their stack, or else with their own name.
-function* managedServiceKeys(view: StoreView, name: string): Iterable<string> {
+// Deciding a key reads about ten objects.
+function expandTo(keys: readonly string[]): Decision {
+  return { changes: [], alsoDecide: keys, restMs: restAfter(10 * keys.length) };
+}
+
+function prefixKeys(name: string): string[] {
+  return [...name.matchAll(/[_-]/g)].map(({ index }) => `prefix/${name.slice(0, index + 1)}`);
+}
+
+// Managed volumes begin with the stack of their service, or else with its name.
+function* managedServiceKeys(view: StoreView, wanted: string): Iterable<string> {
   for (const { spec } of view.all("service")) {
     const stack = stackOfSpec(spec);
     const prefix = stack === "" ? `${spec?.annotations?.name}-` : `${stack}_`;
-    if (mayHaveManagedVolumes(spec?.task) && name.startsWith(prefix))
+    if (prefix === wanted && mayHaveManagedVolumes(spec?.task))
       yield `service/${spec?.annotations?.name}`;
   }
 }

@@ -9,7 +9,7 @@ import {
   type Wait,
 } from "../../../../../../src/platform/deploys/manager/releases/evaluate-step.ts";
 import { hasRunToEnd } from "../../../../../../src/platform/deploys/manager/releases/last-run.ts";
-import { evaluateStepIfStarted } from "../../../../../../src/platform/deploys/manager/releases/next-move.ts";
+import { evaluateStartedSteps } from "../../../../../../src/platform/deploys/manager/releases/next-move.ts";
 import { aNode, aService, aServiceSpec, aTaskSpec } from "../../../../../support/fakes/builders.ts";
 import {
   aRoutedService,
@@ -133,7 +133,7 @@ table(
   "a step that has begun",
   ([service, given, tasks = [up(50)]]: [Service, ReleaseInput, Task[]?]) => {
     const release = aRelease(2, { steps: [aStep(service)], ...given });
-    return evaluateStepIfStarted(release, firstStep(release), viewOf(service, tasks), nowMs);
+    return evaluateStartedSteps(release, viewOf(service, tasks), nowMs).get(firstStep(release));
   },
   {
     "fails if its service has rolled back": [[rolledBack, {}], fails(/it went back/)],

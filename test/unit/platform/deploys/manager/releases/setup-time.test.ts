@@ -1,8 +1,7 @@
 import type { ReleaseStepInput } from "../../../../../../src/gen/skep/ReleaseStep.ts";
 import type { TaskState } from "../../../../../../src/gen/skep/TaskState.ts";
 import {
-  allUpAtMs,
-  crashGraceUntilMs,
+  startupTimesOf,
   staysForSetup,
 } from "../../../../../../src/platform/deploys/manager/releases/first-start.ts";
 import { aNode } from "../../../../../support/fakes/builders.ts";
@@ -33,7 +32,7 @@ table(
   "the patience with a new service whose tasks exit",
   ([given, other]: Given) => {
     const release = aRelease(2, { steps: [aStep(web), aStep(db, other)] });
-    return crashGraceUntilMs(viewOf(given), release, firstStep(release), nowMs);
+    return startupTimesOf(viewOf(given), release, nowMs).crashGraceUntilMs(firstStep(release));
   },
   {
     "ends two minutes after the database began to run": [[{}], nowMs + 110_000],
@@ -66,7 +65,7 @@ table(
 table(
   "the time at which all services of a release were ready",
   ([given, step]: Given) =>
-    allUpAtMs(viewOf(given), aRelease(1, { steps: [aStep(db, step)] }), nowMs),
+    startupTimesOf(viewOf(given), aRelease(1, { steps: [aStep(db, step)] }), nowMs).allUpAtMs(),
   {
     "is the start of the last task": [[{}], nowMs - 10_000],
     "moves on while a task starts": [[being("STARTING")], nowMs],

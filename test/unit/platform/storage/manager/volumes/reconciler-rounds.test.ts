@@ -37,18 +37,20 @@ const [kind, deployed] = ["update", release("RELEASE_DEPLOYED")] as const;
 
 table(
   "the volume loop looks again",
-  (event: StoreEvent) => [
-    ...volumeReconciler.keysOf(
-      event,
-      stateOf([
-        {},
-        {
-          service: [db, shop, plain, stateful("blog_db")],
-          volume: [aVolumeNamed("log", { replaced: [{ copyId: "old" }] })],
-        },
-      ]),
-    ),
-  ],
+  (event: StoreEvent) => {
+    const view = stateOf([
+      {},
+      {
+        service: [db, shop, plain, stateful("blog_db")],
+        volume: [aVolumeNamed("log", { replaced: [{ copyId: "old" }] })],
+      },
+    ]);
+    return [...volumeReconciler.keysOf(event, view)].flatMap((key) =>
+      key.startsWith("prefix/")
+        ? volumeReconciler.reconcile(view, key, { nowMs: 0, newId: () => "" }).alsoDecide
+        : key,
+    );
+  },
   {
     "at volumes with old copies as time passes": [
       { kind, table: "cluster", object: aCluster() },
