@@ -52,6 +52,10 @@ export class PlainStore implements PlacementStore {
     return [];
   }
 
+  servicesWith(): readonly never[] {
+    return [];
+  }
+
   volumesNamed(): readonly never[] {
     return [];
   }
@@ -82,6 +86,7 @@ export class PlainStore implements PlacementStore {
       tasksOfNode: this.tasksOfNode.bind(this),
       tasksOfService: this.tasksOfService,
       tasksOfSlot: this.tasksOfSlot,
+      servicesWith: this.servicesWith,
       volumesNamed: this.volumesNamed,
       update: <T extends TableName>(table: T, object: ObjectOf[T]) => {
         const previous = this.#table(table).get(object.id);

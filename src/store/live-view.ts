@@ -3,6 +3,7 @@ import type { Node } from "../gen/skep/Node.ts";
 import type { Service } from "../gen/skep/Service.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import type { Volume } from "../gen/skep/Volume.ts";
+import type { ServiceTrait } from "../model/service-traits.ts";
 import type { ObjectOf, TableName } from "./objects.ts";
 import type { NamedTable, StoreView } from "./store-view.ts";
 import { type Tables, tableOf } from "./tables/tables.ts";
@@ -68,6 +69,10 @@ export class LiveView implements StoreView {
 
   servicesUsingConfig(configId: string): readonly Service[] {
     return [...this.#tables.service.byConfig.get(configId)];
+  }
+
+  servicesWith(trait: ServiceTrait): readonly Service[] {
+    return [...this.#tables.service.byTrait.get(trait)];
   }
 
   volumesNamed(name: string): readonly Volume[] {

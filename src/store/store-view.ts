@@ -3,6 +3,7 @@ import type { Node } from "../gen/skep/Node.ts";
 import type { Service } from "../gen/skep/Service.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import type { Volume } from "../gen/skep/Volume.ts";
+import type { ServiceTrait } from "../model/service-traits.ts";
 import type { InputOf, ObjectOf, TableName } from "./objects.ts";
 
 /** Tables whose names are unique, ignoring case. */
@@ -30,6 +31,7 @@ export interface StoreView {
   servicesUsingNetwork(networkId: string): readonly Service[];
   servicesUsingSecret(secretId: string): readonly Service[];
   servicesUsingConfig(configId: string): readonly Service[];
+  servicesWith(trait: ServiceTrait): readonly Service[];
   /** Several volumes have one name if their services run on different nodes. */
   volumesNamed(name: string): readonly Volume[];
   /** The volumes that list the service among their present or former users. */

@@ -4,6 +4,7 @@ import type { Node } from "../gen/skep/Node.ts";
 import type { Service } from "../gen/skep/Service.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import type { Volume } from "../gen/skep/Volume.ts";
+import type { ServiceTrait } from "../model/service-traits.ts";
 import { sizeOf } from "../model/size-of.ts";
 import { deepFreeze } from "./deep-freeze.ts";
 import { assertMovesForward } from "./invariants.ts";
@@ -157,6 +158,10 @@ export class OverlayTransaction implements Transaction {
 
   servicesUsingConfig(configId: string): readonly Service[] {
     return this.#merged("service", (tables) => tables.service.byConfig.get(configId));
+  }
+
+  servicesWith(trait: ServiceTrait): readonly Service[] {
+    return this.#merged("service", (tables) => tables.service.byTrait.get(trait));
   }
 
   volumesNamed(name: string): readonly Volume[] {

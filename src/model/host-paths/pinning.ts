@@ -84,8 +84,8 @@ export function isSystemPath(path: string): boolean {
 
 /** The paths that all nodes are asked to report: those that decide a placement or an automatic restore, or hold a database. */
 export function watchedPaths(view: VolumeView): string[] {
-  const paths = [...view.all("service")]
-    .filter((service) => hasStorageMounts(service.spec?.task))
+  const paths = view
+    .servicesWith("storage")
     .flatMap((service) => {
       const mayBeRestored = namedVolumesOf(taskOfSlot(service, 1))
         .flatMap(({ name }) => view.volumesNamed(name))

@@ -11,7 +11,8 @@ import type { VolumeView } from "../volumes/volume-view.ts";
  * nowhere else if these volumes have exactly its settings.
  */
 export function backupsOfStack(view: VolumeView, stack: string): Labels {
-  const volumeLabels = [...view.all("service")]
+  const volumeLabels = view
+    .servicesWith("storage")
     .filter(({ spec }) => stackOfSpec(spec) === stack)
     .flatMap(({ id, spec }) => namedVolumesOf(taskOfSlot({ id, spec }, 1)))
     .sort((a, b) => (a.name < b.name ? -1 : 1))

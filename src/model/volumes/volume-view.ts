@@ -4,6 +4,7 @@ import type { Release } from "../../gen/skep/Release.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
+import type { ServiceTrait } from "../service-traits.ts";
 
 /** The part of the store that decides where volumes are. */
 export interface VolumeView {
@@ -19,5 +20,6 @@ export interface VolumeView {
   tasksOfNode(nodeId: string): readonly Task[];
   tasksOfService(serviceId: string): readonly Task[];
   tasksOfSlot(serviceId: string, slot: number): readonly Task[];
+  servicesWith(trait: ServiceTrait): readonly Service[];
   volumesNamed(name: string): readonly Volume[];
 }

@@ -1,4 +1,5 @@
 import type { Service } from "../../gen/skep/Service.ts";
+import { traitsOf } from "../../model/service-traits.ts";
 import { SecondaryIndex } from "./secondary-index.ts";
 import { Table } from "./table.ts";
 
@@ -7,6 +8,7 @@ export class ServiceTable extends Table<Service> {
   readonly byNetwork: SecondaryIndex<Service>;
   readonly bySecret: SecondaryIndex<Service>;
   readonly byConfig: SecondaryIndex<Service>;
+  readonly byTrait: SecondaryIndex<Service>;
 
   constructor() {
     const byNetwork = new SecondaryIndex<Service>((service) =>
@@ -18,12 +20,14 @@ export class ServiceTable extends Table<Service> {
     const byConfig = new SecondaryIndex<Service>((service) =>
       (service.spec?.task?.container?.configs ?? []).map((config) => config.configId),
     );
+    const byTrait = new SecondaryIndex<Service>(traitsOf);
     super({
       nameOf: (service) => service.spec?.annotations?.name ?? "",
-      indexes: [byNetwork, bySecret, byConfig],
+      indexes: [byNetwork, bySecret, byConfig, byTrait],
     });
     this.byNetwork = byNetwork;
     this.bySecret = bySecret;
     this.byConfig = byConfig;
+    this.byTrait = byTrait;
   }
 }

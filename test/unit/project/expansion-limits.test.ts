@@ -20,7 +20,7 @@ for (const isComposeMode of [true, false]) {
     };
     const load = (text: string) => {
       const problems = new Problems(isComposeMode);
-      for (const tree of parseFile(text, "f.yml", problems))
+      for (const tree of parseFile({ file: "f.yml", text }, problems))
         interpolate(tree, () => "x".repeat(MiB), problems);
       problems.check();
     };
@@ -68,7 +68,10 @@ describe("an env file that expands too far", () => {
 
 describe("an alias", () => {
   it("means the latest anchor of its name above it", () => {
-    const [tree] = parseFile("a: [&x 1, *x, &x 2, *x, *y, &y 3]", "f.yml", new Problems());
+    const [tree] = parseFile(
+      { file: "f.yml", text: "a: [&x 1, *x, &x 2, *x, *y, &y 3]" },
+      new Problems(),
+    );
     const list = tree?.entries.get("a")?.value;
     const values =
       list?.kind === "list" && list.items.map((it) => it.kind === "scalar" && it.value);

@@ -76,7 +76,7 @@ export function inheritedImagesOf(view: StoreView, spec: ServiceSpec, nowMs: num
         source.includes("{{") || isStored(view, { slot: 1, path: "", source });
       return (isNamesake || isSameProgram) && served.mounts.some(exists);
     });
-  for (const other of wanted.mounts.length > 0 ? view.all("service") : []) {
+  for (const other of wanted.mounts.length > 0 ? view.servicesWith("storage") : []) {
     if (!other.spec || other.pendingDelete || nameOf(other) === specName(spec)) continue;
     if (!isPredecessor(other, [servedImageOf(other.spec)])) continue;
     // A duplicate has the volume's name, but other files.

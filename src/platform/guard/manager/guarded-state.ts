@@ -45,7 +45,7 @@ export interface RoutedService extends RouteOwner {
 /** The next specs of services, by their names; null for a removal. A new spec also starts a stopped service. */
 export type PlannedSpecs = ReadonlyMap<string, ServiceSpec | null>;
 
-/** Takes the snapshot, with the `planned` changes applied. Scans all services and secrets. */
+/** Takes the snapshot, with the `planned` changes applied. Scans all secrets. */
 export function guardedState(view: StoreView, planned: PlannedSpecs = new Map()): GuardedState {
   return {
     services: routedServices(view, planned),
@@ -91,9 +91,11 @@ export function stateAfterDryRun(
 }
 
 function publishingSpecs(view: StoreView, planned: PlannedSpecs): ServiceSpec[] {
-  const unchanged = [...view.all("service")].flatMap(({ spec, pendingDelete }) =>
-    pendingDelete || planned.has(specName(spec)) ? [] : [spec],
-  );
+  const unchanged = view
+    .servicesWith("ports")
+    .flatMap(({ spec, pendingDelete }) =>
+      pendingDelete || planned.has(specName(spec)) ? [] : [spec],
+    );
   return [...unchanged, ...planned.values()].filter(
     (spec): spec is ServiceSpec => unboundPortsOf(spec).length > 0,
   );
@@ -101,9 +103,11 @@ function publishingSpecs(view: StoreView, planned: PlannedSpecs): ServiceSpec[] 
 
 function labelledServices(view: StoreView, planned: PlannedSpecs): LabelledService[] {
   const hasAnswers = (spec: ServiceSpec | null) => answersIn(spec?.annotations?.labels).length > 0;
-  const unchanged = [...view.all("service")].flatMap(({ spec, pendingDelete }) =>
-    hasAnswers(spec) && !pendingDelete && !planned.has(specName(spec)) ? [spec] : [],
-  );
+  const unchanged = view
+    .servicesWith("answers")
+    .flatMap(({ spec, pendingDelete }) =>
+      !pendingDelete && !planned.has(specName(spec)) ? [spec] : [],
+    );
   const labelled = (spec: ServiceSpec | null, prefix = "") => ({
     name: specName(spec),
     stack: stackOfSpec(spec),

@@ -5,7 +5,6 @@ import type { Service } from "../../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import type { StackExpiry } from "../../../../gen/skep/StackExpiry.ts";
 import { hasBackupSchedule } from "../../../../model/backups/backup-labels.ts";
-import { hasStorageMounts } from "../../../../model/handover/storages.ts";
 import { activeReleaseOf, stackOfSpec } from "../../../../model/releases.ts";
 import { routesOf } from "../../../../model/routes/service-routes.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
@@ -63,10 +62,11 @@ export function admitNewService(tx: Transaction, stack: string): void {
 
 /** Called before a service is removed. Records which volumes are external, for a later `stack rm --volumes`. */
 export function admitRemoval(tx: Transaction, stack: string): void {
-  const specs = servicesOfStack(tx, stack)
-    .map(({ spec }) => spec)
-    .filter((spec) => spec !== null)
-    .filter(({ task }) => hasStorageMounts(task));
+  const specs = tx
+    .servicesWith("storage")
+    .flatMap(({ spec, pendingDelete }) =>
+      spec && !pendingDelete && stackOfSpec(spec) === stack ? spec : [],
+    );
   recordExternalVolumes(tx, stack, specs, { haveRun: true });
 }
 

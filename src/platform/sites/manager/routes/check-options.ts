@@ -33,9 +33,9 @@ export function checkRouteOptions(
     : files.map((file) => routeFileProblem(view, file)).find(Boolean);
   if (problem) throw invalid(subject, problem);
   if (!requested.some(({ redirectTo }) => redirectTo)) return;
-  const others = [...view.all("service")].filter(
-    ({ id, pendingDelete }) => id !== serviceId && !pendingDelete,
-  );
+  const others = view
+    .servicesWith("routes")
+    .filter(({ id, pendingDelete }) => id !== serviceId && !pendingDelete);
   const allRoutes = [...requested, ...others.flatMap((service) => routesIn(service.spec))];
   for (const loop of redirectLoops(allRoutes).values()) {
     if (loop.some((route) => requested.includes(route))) throw invalid(subject, describeLoop(loop));

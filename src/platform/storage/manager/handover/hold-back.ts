@@ -32,9 +32,7 @@ export function holdBack(tx: Transaction, id: string, { serviceIds }: DockerDepl
 /** After service `id` is written, releases held services whose conflict is gone or turns out to be intentional. */
 export function endHolds(tx: Transaction, id: string, deploy?: DockerDeploy | null): void {
   const written = [...(deploy?.serviceIds ?? []), id];
-  const held = [...tx.all("service")].filter(
-    (service) => service.handover?.heldBackBy && !service.pendingDelete,
-  );
+  const held = tx.servicesWith("held-back").filter(({ pendingDelete }) => !pendingDelete);
   for (const service of held) {
     // Services of one deploy share their data on purpose.
     const deployedTogether = written.includes(service.id) ? written : [];

@@ -6,7 +6,7 @@ import type { Service } from "../../../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../../../gen/skep/ServiceSpec.ts";
 import { specName } from "../../../../../model/object-name.ts";
 import { stackOfSpec } from "../../../../../model/releases.ts";
-import { isRouted, routesOf } from "../../../../../model/routes/service-routes.ts";
+import { routesOf } from "../../../../../model/routes/service-routes.ts";
 import { currentRevisionOf } from "../../../../../model/specs/revisions.ts";
 import { timestampMs } from "../../../../../model/time.ts";
 import type { StoreView } from "../../../../../store/store-view.ts";
@@ -28,22 +28,23 @@ export interface FormerRoute extends RemovedRoute {
 /** The services that have routes or are `included`. Oldest first, because the oldest wins a conflict. */
 export function routedServices(
   view: StoreView,
-  included: Pick<ReadonlySet<string>, "has"> = new Set(),
+  included: Pick<ReadonlySet<string>, "keys"> = new Set(),
 ): Service[] {
   // A service that this transaction creates has no date yet.
   const createdMs = ({ meta }: Service) =>
     meta?.createdAt ? Math.floor(timestampMs(meta.createdAt)) : Number.MAX_SAFE_INTEGER;
-  return [...view.all("service")]
-    .filter(
-      ({ spec, pendingDelete }) =>
-        !pendingDelete && (isRouted(spec) || included.has(specName(spec))),
-    )
+  const named = [...included.keys()].flatMap((name) => {
+    const service = view.byName("service", name);
+    return service && specName(service.spec) === name ? service : [];
+  });
+  return [...new Set([...view.servicesWith("routes"), ...named])]
+    .filter(({ pendingDelete }) => !pendingDelete)
     .sort((a, b) => createdMs(a) - createdMs(b) || (a.id < b.id ? -1 : 1));
 }
 
 export function routeOwners(
   view: StoreView,
-  included?: Pick<ReadonlySet<string>, "has">,
+  included?: Pick<ReadonlySet<string>, "keys">,
 ): RouteOwner[] {
   return routedServices(view, included).map(routeOwner);
 }
