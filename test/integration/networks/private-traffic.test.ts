@@ -308,8 +308,8 @@ describe("the traffic between nodes", function () {
   });
 
   it("goes back to the clear, except where a network has asked for encryption itself", async () => {
-    const { stdout } = await deploy(["stack", "deploy", "-d", "shop", "-c"], 'encrypted: ""');
-    assert.match(stdout, /Encrypting network shop_back/);
+    const deployed = await deploy(["stack", "deploy", "-d", "shop", "-c"], 'encrypted: ""');
+    assert.equal(deployed.exitCode, 0, deployed.stderr);
     await skep(manager, "swarm", "update", "--encrypted=false");
     assert.deepEqual(await encrypted(), ["own", "shop_back"]);
     await httpGet(spare.host, `http://${manager.host.ip}:8080/`);
