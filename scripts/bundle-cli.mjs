@@ -34,10 +34,7 @@ async function makeBundle() {
     define: { "import.meta.dirname": "__dirname" },
     // `import()` would start Node's loader for ES modules.
     supported: { "dynamic-import": false },
-    plugins: [
-      { name: "late-child-process", setup: lateChildProcess },
-      { name: "late-packages", setup: evaluateOnFirstUse },
-    ],
+    plugins: [{ name: "late-packages", setup: evaluateOnFirstUse }],
     metafile: true,
     logLevel: "warning",
   });
@@ -46,16 +43,4 @@ async function makeBundle() {
   writeLicences(metafile, `${bundle}.licences`);
   const wrong = Object.keys(metafile.inputs).filter((path) => tooHeavy.test(path));
   if (wrong.length > 0) throw new Error(`the command line must not load ${wrong[0]}`);
-}
-
-// commander loads node:child_process, and with it Node's network modules, to run subcommands from separate files. Skep
-// has none, so the module is loaded only when it is called.
-function lateChildProcess({ onResolve, onLoad }) {
-  onResolve({ filter: /^node:child_process$/ }, ({ importer }) =>
-    importer.includes("/commander/") ? { path: "child_process", namespace: "late-child" } : undefined,
-  );
-  onLoad({ filter: /.*/, namespace: "late-child" }, () => ({
-    contents: 'exports.spawn = (...words) => require("node:child_process").spawn(...words);',
-    loader: "js",
-  }));
 }

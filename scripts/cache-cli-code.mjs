@@ -19,9 +19,10 @@ process.on("exit", () => {
   renameSync(`${bundle}.new.code`, `${bundle}.code`);
   process.exitCode = 0;
 });
-process.stderr.write = () => true;
+for (const stream of [process.stdout, process.stderr]) stream.write = () => true;
 const run = script.runInThisContext();
-for (const words of [["service", "create", "--help"], ["service", "ls"], ["deploy", "-f", file]]) {
+const commands = [["service", "create", "--help"], ["service", "ls"], ["deploy", "-f", file], ["stack", "config", "-f", file]];
+for (const words of commands) {
   process.argv.splice(2, Infinity, "-H", `unix://${project}/no.sock`, ...words);
   run({}, createRequire(bundle), {}, bundle, dirname(bundle));
 }

@@ -13,17 +13,23 @@ export const packageEntryPoints = Object.fromEntries(
 
 /** An esbuild plugin that replaces each package by getters for its exports. */
 export function loadOnFirstUse(build) {
-  replaceByGetters(build, (name) => `./lib/${name}.cjs`);
+  replaceByGetters(build, names, (name) => `./lib/${name}.cjs`);
   build.onResolve({ filter: /./, namespace: "late" }, () => ({ external: true }));
 }
 
-/** The same for a bundle that must be one file: the packages stay in it, and are evaluated on first use. */
+/**
+ * The same for a bundle that must be one file: the packages stay in it, and are evaluated on first use. So are the
+ * modules of Node that most commands do not need.
+ */
 export function evaluateOnFirstUse(build) {
-  replaceByGetters(build, (name) => require.resolve(name));
+  const builtins = ["child_process", "crypto", "https", "readline", "readline/promises", "tls", "zlib"];
+  const late = [...names, ...builtins.map((name) => `node:${name}`)];
+  build.onResolve({ filter: /^node:/, namespace: "late" }, () => ({ external: true }));
+  replaceByGetters(build, late, (name) => require.resolve(name));
 }
 
-function replaceByGetters({ onResolve, onLoad }, fileOf) {
-  onResolve({ filter: new RegExp(`^(${names.join("|")})$`) }, ({ path }) => ({ path, namespace: "late" }));
+function replaceByGetters({ onResolve, onLoad }, late, fileOf) {
+  onResolve({ filter: new RegExp(`^(${late.join("|")})$`) }, ({ path }) => ({ path, namespace: "late" }));
   onLoad({ filter: /./, namespace: "late" }, ({ path }) => ({
     resolveDir: import.meta.dirname,
     contents: `let loaded;
