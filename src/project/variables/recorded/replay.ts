@@ -3,7 +3,8 @@ import { isDeepStrictEqual } from "node:util";
 import { hiddenValue } from "../../../api/syntax/diff-values.ts";
 import type { Redacted } from "../../../api/syntax/variables/redacted.ts";
 import { isRedacted } from "../../../api/syntax/variables/redacted.ts";
-import type { InputsJson } from "../../../api/wire/variables.ts";
+import type { InputFileJson, InputsJson } from "../../../api/wire/variables.ts";
+import { memoize } from "../../../base/memoize.ts";
 import { scopedName, serviceNameOf } from "../../names.ts";
 import { withOnlyServices } from "../../plan/choose-services.ts";
 import { withBuilders } from "../../plan/plan-builds.ts";
@@ -16,6 +17,9 @@ import type { InputGroup } from "./input-groups.ts";
 export function hasComposeFiles({ Files }: InputsJson): boolean {
   return Files.some(({ Kind }) => Kind === "compose");
 }
+
+/** The same object each time, so that several replays parse a file only once. */
+const sourceOf = memoize(({ Path, Text }: InputFileJson) => ({ file: Path, text: Text }));
 
 /** A context that activates all of the group's services. Its `named` lists those that have a profile. */
 export function replayContext({ inputs, services }: InputGroup, baseContext: UpContext): UpContext {
@@ -33,8 +37,7 @@ export function replayContext({ inputs, services }: InputGroup, baseContext: UpC
  */
 export function replay(inputs: InputsJson, context: UpContext): LoadedProject {
   const { Files, Folder: folder, Shell } = inputs;
-  const ofKind = (kind: string) =>
-    Files.filter(({ Kind }) => Kind === kind).map(({ Path, Text }) => ({ file: Path, text: Text }));
+  const ofKind = (kind: string) => Files.filter(({ Kind }) => Kind === kind).map(sourceOf);
   const shell = new Map<string, string | Redacted>(
     Object.entries({ ...Shell, COMPOSE_PROJECT_NAME: context.stack }),
   );

@@ -1,3 +1,4 @@
+import { memoize } from "../../../../base/memoize.ts";
 import type { Blocker } from "../../../../gen/skep/Blocker.ts";
 import type { Release } from "../../../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../../../gen/skep/ReleaseStep.ts";
@@ -97,9 +98,16 @@ export function runsOnce(steps: readonly ReleaseStep[], step: ReleaseStep): bool
 
 /** Compares task and endpoint specs only, because the autoscaler or a user may have changed the replica count. */
 export function hasSpec({ spec }: Service, expected: ServiceSpec | null): boolean {
-  return (
-    sameTaskSpec(spec?.task, expected?.task) && sameEndpoint(spec?.endpoint, expected?.endpoint)
-  );
+  return spec && expected ? comparerOf(spec)(expected) : isSameSpec(spec, expected);
+}
+
+/** Each decision about a release repeats the comparison for all of its steps. */
+const comparerOf = memoize((spec: ServiceSpec) =>
+  memoize((expected: ServiceSpec) => isSameSpec(spec, expected)),
+);
+
+function isSameSpec(a: ServiceSpec | null, b: ServiceSpec | null): boolean {
+  return sameTaskSpec(a?.task, b?.task) && sameEndpoint(a?.endpoint, b?.endpoint);
 }
 
 /** The wait for a step's service, starting when the step began. */

@@ -46,7 +46,7 @@ export function releaseReconciler(writes: Writes, routeResponses?: RouteResponse
       if (routeCheckDecision !== undefined) return routeCheckDecision;
       const move = nextMove(release, view, context.nowMs);
       if (move.kind === "wait") {
-        const wakeAtMs = Math.min(move.untilMs, nextRoutePollMs(release, context.nowMs));
+        const wakeAtMs = Math.min(move.untilMs, nextRoutePollMs(view, release, context.nowMs));
         // Evaluating a step reads about ten objects.
         const restMs = restAfter(10 * release.steps.length);
         return { changes: [], restMs, ...(Number.isFinite(wakeAtMs) && { wakeAtMs }) };

@@ -51,8 +51,12 @@ export function checkRoutes(context: RouteCheckContext): Decision | undefined {
 }
 
 /** When a waiting release should next poll the probe results. */
-export function nextRoutePollMs({ steps }: Release, nowMs: number): number {
-  const isProbing = steps.some(({ routeCheck, begunAt }) => routeCheck && begunAt);
+export function nextRoutePollMs(view: StoreView, { steps }: Release, nowMs: number): number {
+  // Only a running task can be probed, and its start is an event.
+  const isProbing = steps.some((step) => {
+    const service = step.routeCheck && step.begunAt && serviceOfStep(view, step);
+    return service && runningTasks(view, service).length > 0;
+  });
   return isProbing ? nowMs + pollIntervalMs.later : Number.POSITIVE_INFINITY;
 }
 

@@ -141,10 +141,15 @@ table(
 
 table(
   "the next look at the answers of a new site",
-  (given: ReleaseStepInput) =>
-    nextRoutePollMs(aRelease(1, { steps: [aStep(web, { routeCheck: {}, ...given })] }), 0),
+  ([given, state]: [ReleaseStepInput, "RUNNING" | "PENDING"]) =>
+    nextRoutePollMs(
+      stateWith({ service: [web], task: [aTask({ serviceId: web.id, status: { state } })] }),
+      aRelease(1, { steps: [aStep(web, { routeCheck: {}, ...given })] }),
+      0,
+    ),
   {
-    "is soon once its step has begun": [{}, 500],
-    "is not planned before": [{ begunAt: null }, Number.POSITIVE_INFINITY],
+    "is soon once its step has begun": [[{}, "RUNNING"], 500],
+    "is not planned before": [[{ begunAt: null }, "RUNNING"], Number.POSITIVE_INFINITY],
+    "is not planned while no task runs": [[{}, "PENDING"], Number.POSITIVE_INFINITY],
   },
 );
