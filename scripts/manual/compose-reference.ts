@@ -30,8 +30,8 @@ The other sections list the keys that \`skep stack deploy\` accepts, in their lo
 its short syntax works too. [stacks.md](stacks.md#compose-files) has the differences.
 
 \`[]\` stands for each item of a list, and \`NAME\` for a key of your choice. A warning or a refusal of a key applies to
-all keys below it. Unlisted keys that begin with \`x-\` are skipped, and any other unlisted key is an error. [fields.md](fields.md)
-lists the fields of the API in the same way.`;
+all keys below it. Unlisted keys that begin with \`x-\` but not with \`x-skep-\` are skipped, and any other unlisted key is
+an error. [fields.md](fields.md) lists the fields of the API in the same way.`;
 
 /** The page with all keys of compose files. */
 export function composeReference(): string {

@@ -1,9 +1,10 @@
-import { accepts, everyFinding, isHarmful, wildcardOf } from "../../api/syntax/findings.ts";
+import { everyFinding, isHarmful, wildcardOf } from "../../api/syntax/findings.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { GuardAnswers } from "../../gen/skep/GuardAnswers.ts";
 import type { GuardFinding } from "../../gen/skep/GuardFinding.ts";
 import type { GuardFindings } from "../../gen/skep/GuardFindings.ts";
 import type { GuardMode } from "../../gen/skep/GuardMode.ts";
+import { isAccepted } from "../../model/guard-answers.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import type { ControlDeps } from "./methods.ts";
 
@@ -45,11 +46,6 @@ export function guardedUpdate<T extends object>(
     );
     return { ...result, ...judgeFindings(findings, request) };
   });
-}
-
-/** Whether the request accepts the finding of this name. */
-export function isAccepted({ guard, answers }: GuardedRequest, name: string): boolean {
-  return guard === "GUARD_SKIP" || (answers?.names ?? []).some((answer) => accepts(answer, name));
 }
 
 /** Returns the findings for the response of a write. Throws FAILED_PRECONDITION if one of them needs an answer. */

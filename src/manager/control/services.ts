@@ -4,6 +4,7 @@ import type { HandEdit } from "../../gen/skep/HandEdit.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { UpdateServiceRequest } from "../../gen/skep/UpdateServiceRequest.ts";
+import { isAccepted } from "../../model/guard-answers.ts";
 import { classifiedInCluster } from "../../model/managed/accepted-spec.ts";
 import { isReplicated } from "../../model/service-mode.ts";
 import {
@@ -19,7 +20,7 @@ import { checkVersion, isPendingDelete, required, resolve } from "../common/reso
 import { withHeldImage } from "../orchestrator/served-images/kept-image.ts";
 import type { AdjustedSpec, Admission, WriteContext, WriteSeries } from "./admission.ts";
 import { matchesService } from "./filters.ts";
-import { type GuardedRequest, guardedUpdate, isAccepted } from "./guarded-update.ts";
+import { type GuardedRequest, guardedUpdate } from "./guarded-update.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { rollbackSpecOf } from "./rollback-spec.ts";
 import { countTasks } from "./service-counts.ts";

@@ -5,9 +5,10 @@ import type { NetworkAttachmentConfig } from "../../../gen/skep/NetworkAttachmen
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { UpdateServiceRequestInput } from "../../../gen/skep/UpdateServiceRequest.ts";
+import { isAccepted } from "../../../model/guard-answers.ts";
 import { findForeignBuild } from "../../../model/images/foreign-builds.ts";
-import { withMetadataLabelOf } from "../../../model/networks/cloud-metadata.ts";
 import { hostNetwork } from "../../../model/networks/host-network.ts";
+import { keepMetadataAccess } from "../../../model/networks/metadata-rollback.ts";
 import { specName } from "../../../model/object-name.ts";
 import { routesOf } from "../../../model/routes/service-routes.ts";
 import {
@@ -138,9 +139,10 @@ export async function authorizeUpdate(
     const rollbackTo = Number(request.rollbackTo ?? 0);
     const restored =
       rollbackTo > 0 ? specOfRevision(service, rollbackTo) : specAfterRollback(service);
-    // The leader lets no rollback open the metadata service.
-    if (restored !== null)
-      await authorizeSpec(cluster, deployer, withMetadataLabelOf(null, restored));
+    if (restored !== null) {
+      const { spec } = keepMetadataAccess(restored, service, (name) => isAccepted(request, name));
+      await authorizeSpec(cluster, deployer, spec);
+    }
     // The outcome of a scaling changes the target, but not the version that the request names.
     return { ...pinned, authorizedTarget: rollbackTo || revisionHistoryOf(service).target };
   }

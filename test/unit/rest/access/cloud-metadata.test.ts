@@ -21,12 +21,12 @@ describe("a deployer's service that may reach the metadata service", () => {
       "root",
       "GET /services/shop_web",
     );
-  const update = async (spec: object, query = "") => {
+  const update = async (spec: object, query = "", headers = {}, user = "ci") => {
     const line = `POST /services/shop_web/update?version=${(await read()).Version.Index}${query}`;
-    return await api.call("ci", line, spec);
+    return await api.call(user, line, spec, {}, headers);
   };
   const label = async () =>
-    (await read()).Spec.TaskTemplate.ContainerSpec.Labels[cloudMetadataLabel];
+    (await read()).Spec.TaskTemplate.ContainerSpec.Labels?.[cloudMetadataLabel];
 
   beforeEach(async () => {
     daemon = await ControlDaemon.start();
@@ -60,4 +60,19 @@ describe("a deployer's service that may reach the metadata service", () => {
     );
     assert.equal(await label(), "false");
   });
+
+  for (const [how, current, headers] of [
+    ["that accepts the finding", "false", { "x-skep-accept": "metadata:shop_web" }],
+    ["that skips the guard", "false", { "x-skep-guard": "skip" }],
+    ["after an administrator has removed the label", undefined, {}],
+  ] as const)
+    it(`is reopened only by an administrator's rollback ${how}`, async () => {
+      assert.equal((await update(specOf(current), "", {}, "root")).status, 200);
+      const rollBack = (user: string) =>
+        update(specOf(current), "&rollback=previous", headers, user);
+      assert.equal((await rollBack("ci")).status, 403);
+      assert.equal(await label(), current);
+      assert.equal((await rollBack("root")).status, 200);
+      assert.equal(await label(), "true");
+    });
 });

@@ -1,18 +1,12 @@
-import { findingName } from "../../../../api/syntax/findings.ts";
 import { withoutLabelledPorts } from "../../../../api/syntax/port-addresses/address-label.ts";
 import { lastOfEach } from "../../../../base/lists.ts";
 import type { PortConfig } from "../../../../gen/skep/PortConfig.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import type { AdjustedSpec } from "../../../../manager/control/admission.ts";
-import {
-  blocksMetadata,
-  cloudMetadataLabel,
-  hasMetadataLabel,
-  withMetadataLabelOf,
-} from "../../../../model/networks/cloud-metadata.ts";
 import { exposureOf } from "../../../../model/networks/database-ports.ts";
 import { usesHostNetwork } from "../../../../model/networks/host-network.ts";
+import { keepMetadataAccess } from "../../../../model/networks/metadata-rollback.ts";
 import { specName } from "../../../../model/object-name.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 
@@ -31,31 +25,9 @@ export function keepClosed(
   }
   const ports = keepPortsClosed(view, restored, stored, isAccepted);
   const { spec, warnings } = stored
-    ? keepMetadataAccess(ports.spec, stored, isAccepted(findingName("metadata", name)))
+    ? keepMetadataAccess(ports.spec, stored, isAccepted)
     : unchanged(ports.spec);
   return { spec, warnings: [...ports.warnings, ...warnings] };
-}
-
-// Where the earlier version has no label, or the current one says "false", the current access stays.
-function keepMetadataAccess(spec: ServiceSpec, stored: Service, isMeant: boolean): AdjustedSpec {
-  const willBlock = blocksMetadata({ ...stored, spec });
-  // A deployer could not bring the label back.
-  if (willBlock === blocksMetadata(stored))
-    return unchanged(
-      willBlock || hasMetadataLabel(spec) ? spec : withMetadataLabelOf(stored.spec, spec),
-    );
-  const [service, subject] = [`service ${specName(spec)}`, "the cloud's metadata service"];
-  const advice = `an administrator can allow it with the container label ${cloudMetadataLabel}=true`;
-  const restoresLabel = hasMetadataLabel(spec) && (willBlock || !hasMetadataLabel(stored.spec));
-  // Restoring "true" needs an administrator, but restoring an access that had no label would not.
-  if (restoresLabel || (isMeant && (willBlock || hasMetadataLabel(spec)))) {
-    const effect = willBlock ? `loses ${subject}; ${advice}` : `can reach ${subject} again`;
-    return { spec, warnings: [`${service} ${effect}`] };
-  }
-  const kept = willBlock
-    ? `keeps its access to ${subject}, unlike the earlier version; the label ${cloudMetadataLabel}=false ends it`
-    : `still cannot reach ${subject}, unlike the earlier version; ${advice}`;
-  return { spec: withMetadataLabelOf(stored.spec, spec), warnings: [`${service} ${kept}`] };
 }
 
 function keepPortsClosed(

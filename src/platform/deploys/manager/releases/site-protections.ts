@@ -1,6 +1,6 @@
 import type { CreateReleaseRequest } from "../../../../gen/skep/CreateReleaseRequest.ts";
 import type { Release } from "../../../../gen/skep/Release.ts";
-import { isAccepted } from "../../../../manager/control/guarded-update.ts";
+import { isAccepted } from "../../../../model/guard-answers.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { keepProtections } from "../../../sites/manager/routes/protections/keep-protections.ts";
 import type { Content } from "./content.ts";
