@@ -142,7 +142,8 @@ async function copyOut(source: Remote, to: string, progress: CopyProgress): Prom
   const target = isInside ? join(to, posix.basename(inVolume)) : to;
   if ((await statLocal(dirname(target))).kind !== "folder")
     throw new Error(`there is no folder ${dirname(target)}`);
-  await unpackTo(target, request("read", kind === "folder" ? `${inVolume}/.` : inVolume), progress);
+  const archive = request("read", kind === "folder" ? `${inVolume}/.` : inVolume);
+  await unpackTo(target, archive, progress, { keepsTarget: !isInside });
 }
 
 async function copyIn(from: string, target: Remote, progress: CopyProgress): Promise<void> {

@@ -4,6 +4,7 @@ import { dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { forEachLimited } from "../../base/async/for-each-limited.ts";
 import { syncFolder } from "../../base/atomic-file.ts";
+import { errnoCode } from "../../base/errors.ts";
 import { encodePath } from "../../base/tar/file-names.ts";
 import { readTar, type TarEntry } from "../../base/tar/read-tar.ts";
 import type { Progress } from "./copy-progress.ts";
@@ -11,17 +12,25 @@ import type { Progress } from "./copy-progress.ts";
 /** Concurrent fsyncs share the commits of the file system's journal. At this limit, unpacking waits for the oldest. */
 const syncsMax = 64;
 
+/** What a folder gets once it has been filled. */
+interface FolderMetadata {
+  readonly mode: number;
+  readonly mtimeMs?: number;
+}
+
 /**
  * Unpacks an archive of one file or folder as `target`. To prevent path traversal through names or symlinks, an entry's
- * parent must be a real directory listed earlier in the archive.
+ * parent must be a real directory listed earlier in the archive. With `keepsTarget`, a folder that exists at
+ * `target` only receives the content, and keeps its own mode.
  */
 export async function unpackTo(
   target: string,
   archive: AsyncIterable<Buffer>,
   progress: Progress,
+  { keepsTarget = false } = {},
 ): Promise<void> {
   const root = await fs.promises.realpath(target).catch(() => resolve(target));
-  const folders = new Set<string>();
+  const folders = new Map<string, FolderMetadata>();
   const safePathOf = (name: string): string => {
     // The first component is the archive's own root, which `root` replaces.
     const path = resolve(root, ...name.split("/").slice(1));
@@ -33,11 +42,12 @@ export async function unpackTo(
   const chunks = archive[Symbol.asyncIterator]();
   try {
     for await (const entry of readTar({ [Symbol.asyncIterator]: () => chunks })) {
-      const { name, type, mode, linkname } = entry.header;
+      const { name, type, mode, mtimeMs, linkname } = entry.header;
       const path = safePathOf(name);
       if (type === "directory") {
-        makeFolder(encodePath(path), mode);
-        folders.add(path);
+        const before = makeWritableFolder(encodePath(path), mode);
+        const isKept = before && keepsTarget && path === root;
+        folders.set(path, isKept ? { mode: before.mode } : { mode, mtimeMs });
       } else if (type === "file") {
         const { replaced } = await writeFile(path, entry, progress);
         syncing.push(replaced);
@@ -53,15 +63,29 @@ export async function unpackTo(
     await Promise.all(syncing);
   } finally {
     await Promise.allSettled([...syncing, chunks.return?.()]);
+    // Children come first, because the mode of their parent may forbid reaching them.
+    for (const [path, metadata] of [...folders].reverse()) setMetadata(encodePath(path), metadata);
   }
-  const all = [...folders, dirname(root)].map(encodePath);
+  const all = [...folders.keys(), dirname(root)].map(encodePath);
   const [failure] = await forEachLimited(all, syncsMax, syncFolder);
   if (failure !== undefined) throw failure;
 }
 
-function makeFolder(path: Buffer, mode: number): void {
-  if (fs.lstatSync(path, { throwIfNoEntry: false })?.isDirectory()) return;
-  fs.mkdirSync(path, { mode: (mode & 0o777) | 0o700 });
+/** Returns the earlier state of a folder that exists. */
+function makeWritableFolder(path: Buffer, mode: number): fs.Stats | undefined {
+  const existing = fs.lstatSync(path, { throwIfNoEntry: false });
+  if (!existing?.isDirectory()) return void fs.mkdirSync(path, { mode: (mode & 0o777) | 0o700 });
+  if ((existing.mode & 0o700) !== 0o700) setMetadata(path, { mode: existing.mode | 0o700 });
+  return existing;
+}
+
+function setMetadata(folder: Buffer, { mode, mtimeMs }: FolderMetadata): void {
+  try {
+    if (mtimeMs !== undefined) fs.utimesSync(folder, new Date(mtimeMs), new Date(mtimeMs));
+    if (((fs.statSync(folder).mode ^ mode) & 0o7777) !== 0) fs.chmodSync(folder, mode & 0o7777);
+  } catch (error) {
+    if (errnoCode(error) !== "EPERM") throw error; // The folder of another user may still be writable.
+  }
 }
 
 /** Resolves when the content has been read. The file is then synced and renamed in the background. */
