@@ -49,7 +49,7 @@ export async function attachToRun(
   const ended = await client.runs.inspect(Id).catch(() => null);
   if (isOutputComplete && typeof ended?.ExitCode === "number") return ended.ExitCode;
   process.stderr.write(
-    `\r\nThe command was ended: the connection to the daemon was lost${lostAdvice}\r\n`,
+    `\r\nThe outcome of the command is unknown: the connection to the daemon was lost${lostAdvice}\r\n`,
   );
   return connectionLostExitCode;
 }

@@ -32,7 +32,9 @@ export async function* relayRun(
     source?.unpipe(input);
     output.destroy();
   }
-  if (reason !== "") throw new Error(reason.trim().replace(/^The command was ended: /, ""));
+  // The second prefix comes from daemons of the previous release.
+  const prefix = /^The (outcome of the command is unknown|command was ended): /;
+  if (reason !== "") throw new Error(reason.trim().replace(prefix, ""));
   const { ExitCode } = await client.runs.inspect(runId);
   const isDownloadTruncated = source === undefined && !output.readableEnded;
   if (ExitCode !== 0 || isDownloadTruncated)

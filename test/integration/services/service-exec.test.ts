@@ -148,7 +148,10 @@ describe("skep service exec, pause and resume, from a follower to a worker", fun
     const { Id, output } = await start("echo started; cat");
     await once(output, "readable");
     await worker.stop("SIGKILL");
-    assert.match(await text(output), /The command was ended: .*connection to .*node .*was lost/);
+    assert.match(
+      await text(output),
+      /The outcome of the command is unknown: .*connection to .*node .*was lost/,
+    );
     assert.equal((await getJson<{ ExitCode: number }>(follower, `/exec/${Id}/json`)).ExitCode, 255);
   });
 });

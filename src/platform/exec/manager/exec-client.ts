@@ -77,7 +77,7 @@ export async function execInTask(
   const exited = copyOutput(outputs, write)
     .catch((error: unknown) => {
       const advice = command.oneOff ? detachAdvice : "";
-      const text = `\r\nThe command was ended: ${errorMessage(error)}${advice}\r\n`;
+      const text = `\r\nThe outcome of the command is unknown: ${errorMessage(error)}${advice}\r\n`;
       if (!signal.aborted) streams[command.tty ? "stdout" : "stderr"].write(text);
       return lostExitCode;
     })
