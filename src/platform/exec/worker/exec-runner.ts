@@ -33,6 +33,7 @@ export class ExecRunner implements WorkerPart {
   readonly #deps: ExecRunnerDeps;
   readonly #running = new Map<string, AbortController>();
   readonly #thread = new ArchiveThread();
+  readonly #silentManagers = new Set<string>();
   #leader = "";
 
   constructor(deps: ExecRunnerDeps) {
@@ -73,7 +74,7 @@ export class ExecRunner implements WorkerPart {
     const inputs = channels.serverStream(leader, "TaskExec", "Take", { execId }, { signal });
     const command = (await inputs.next()).value?.command;
     if (!command) return;
-    const reached = reachCaller(command, this.#deps, signal);
+    const reached = reachCaller(command, this.#deps, this.#silentManagers, signal);
     const upload = channels.upload(leader, "TaskExec", "SendOutput", {
       signal,
     });
