@@ -21,6 +21,7 @@ import {
 import { RestApp } from "../rest/app.ts";
 import { RestServer } from "../rest/server.ts";
 import { stopAll } from "../runtime/stop-all.ts";
+import { ContainerFiles } from "../worker/containers/container-files.ts";
 import { openAccess } from "./access/open-access.ts";
 import { openApiSockets, serveApi } from "./api/api-sockets.ts";
 import { createBackend } from "./api/backend.ts";
@@ -144,8 +145,10 @@ export async function startDaemon(
     meter: { observe: (name, value) => metrics?.observe(name, value) },
   });
   const standalone = await openStandalone({ ...common, state: stateDir });
+  const files = new ContainerFiles(host.runtime);
   const { backend, collector } = createBackend({
     ...common,
+    files,
     standalone,
     swarm,
     engineId,
@@ -206,6 +209,7 @@ export async function startDaemon(
     await closeMetrics?.();
     await rest.waitForPollGap();
     await rest.stop();
+    await files.stop();
     await swarm.stop();
     standalone.close();
     await host.close();

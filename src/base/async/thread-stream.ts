@@ -1,5 +1,6 @@
 import { on } from "node:events";
 import { MessageChannel, type MessagePort } from "node:worker_threads";
+import { untilAborted } from "./deadline.ts";
 
 /** The unit in which bytes are handed to a thread. */
 export const slotBytes = 256 * 1024;
@@ -31,12 +32,13 @@ export class SharedBuffers {
 
 /**
  * Streams `source` to a method of a thread, which `call` starts and which reads with `readThreadStream`. Settles only
- * after that method has, and does not wait for an idle source if the method fails.
+ * after that method has, and does not wait for an idle source if the method fails or `signal` aborts.
  */
 export async function streamToThread<Result>(
   source: AsyncIterable<Uint8Array>,
   buffers: SharedBuffers,
   call: (stream: ThreadStream) => Promise<Result>,
+  signal = new AbortController().signal,
 ): Promise<Result> {
   const { port1, port2: port } = new MessageChannel();
   const shared = buffers.acquire();
@@ -44,7 +46,7 @@ export async function streamToThread<Result>(
   const result = call({ shared, port });
   const stopped = result.catch(() => {}).then(() => ring.stop());
   try {
-    await Promise.race([ring.feed(source), stopped]);
+    await untilAborted(Promise.race([ring.feed(source), stopped]), signal);
     return await result;
   } finally {
     port1.postMessage("abort" satisfies Message); // has no effect after "end"

@@ -17,6 +17,7 @@ import type { NetworkBackend } from "../../rest/backend/networks.ts";
 import { oneOffCommand } from "../../rest/backend/runs.ts";
 import type { Backend, LocalNode, ServiceLogsRequest, TaskLogLines } from "../../rest/backend.ts";
 import { serviceDefinition } from "../../rpc/load-proto.ts";
+import type { ContainerFiles } from "../../worker/containers/container-files.ts";
 import type { StandaloneContainers } from "../../worker/containers/standalone-containers.ts";
 import { linesOf } from "../../worker/logs/log-messages.ts";
 import { addressProblemsOf } from "../cluster/address-problems.ts";
@@ -43,6 +44,7 @@ export interface BackendDeps extends DiskDeps {
   readonly engineId: string;
   readonly hostname: string;
   readonly standalone: StandaloneContainers;
+  readonly files: ContainerFiles;
   readonly random: Random;
 }
 
@@ -94,6 +96,7 @@ function createLocalNode(deps: BackendDeps): Omit<LocalNode, "runDiskCommand"> {
     overlay: host.overlay,
     standalone: deps.standalone,
     copies: host.volumes.copies,
+    files: deps.files,
     worker,
     events,
     clock,

@@ -1,7 +1,7 @@
 import { defined } from "../../base/defined.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { LocalContainers } from "../../rest/backend/containers.ts";
-import { ContainerFiles } from "../../worker/containers/container-files.ts";
+import type { ContainerFiles } from "../../worker/containers/container-files.ts";
 import type { Copies } from "../../worker/volumes/copies/copies.ts";
 import { whileUnsealed } from "../../worker/volumes/copies/while-unsealed.ts";
 import { statsData } from "./container-stats.ts";
@@ -9,17 +9,17 @@ import { topTable } from "./container-top.ts";
 import { type StandaloneAdapterDeps, standaloneAdapter } from "./standalone-adapter.ts";
 import { type TaskAdapterDeps, taskAdapter } from "./task-adapter.ts";
 
-type Deps = StandaloneAdapterDeps & TaskAdapterDeps & { readonly copies: Copies };
+type Deps = StandaloneAdapterDeps &
+  TaskAdapterDeps & { readonly copies: Copies; readonly files: ContainerFiles };
 
 /**
  * The API's access to all containers of this node. Operations that are the same for standalone and task containers are
  * implemented here, and the rest go to an adapter for each kind.
  */
 export function nodeContainers(deps: Deps): LocalContainers {
-  const { runtime, copies, events } = deps;
+  const { runtime, copies, files, events } = deps;
   const standalone = standaloneAdapter(deps);
   const tasks = taskAdapter(deps);
-  const files = new ContainerFiles(runtime);
   const adapterOf = (id: string) => (deps.standalone.find(id) ? standalone : tasks);
   const resize: LocalContainers["resize"] = async (...args) => runtime.resize(...args);
 

@@ -1,6 +1,7 @@
 import { extname } from "node:path";
 import { CallThread } from "../../base/async/call-thread.ts";
 import { SharedBuffers, streamToThread } from "../../base/async/thread-stream.ts";
+import { ClusterError } from "../../base/errors.ts";
 import { withPeriodicGc } from "../../base/young-garbage.ts";
 import type { ArchiveThreadMethods } from "./archive-thread-main.ts";
 import type { WriteArchiveOptions } from "./archive-write.ts";
@@ -15,6 +16,8 @@ const idleMs = 10_000;
 export class ArchiveThread {
   readonly #thread = new CallThread<ArchiveThreadMethods>(program, idleMs);
   readonly #buffers = new SharedBuffers();
+  readonly #writes = new Map<AbortController, Promise<void>>();
+  #isStopped = false;
 
   /** Runs `writeArchive`. Once this resolves or rejects, the thread has stopped writing. */
   async write(
@@ -22,8 +25,26 @@ export class ArchiveThread {
     source: AsyncIterable<Uint8Array>,
     options: WriteArchiveOptions,
   ): Promise<void> {
-    await streamToThread(withPeriodicGc(source), this.#buffers, (stream) =>
-      this.#thread.call("write", { ...stream, rooted, options }, [stream.port]),
+    if (this.#isStopped) throw stopping();
+    const cancel = new AbortController();
+    const written = streamToThread(
+      withPeriodicGc(source),
+      this.#buffers,
+      (stream) => this.#thread.call("write", { ...stream, rooted, options }, [stream.port]),
+      cancel.signal,
     );
+    this.#writes.set(cancel, written);
+    await written.finally(() => this.#writes.delete(cancel));
   }
+
+  /** Cancels all writes, and resolves when they have removed their temporary files. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    for (const cancel of this.#writes.keys()) cancel.abort(stopping());
+    await Promise.allSettled(this.#writes.values());
+  }
+}
+
+function stopping(): ClusterError {
+  return new ClusterError("UNAVAILABLE", "the daemon is stopping; copy again when it is back");
 }

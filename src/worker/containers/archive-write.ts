@@ -61,12 +61,13 @@ class ArchiveWriter {
   readonly #options: WriteArchiveOptions;
   readonly #folders: ArchiveFolders;
   readonly #written = new WrittenFileSystems();
-  readonly #staged = new StagedFiles(this.#written);
+  readonly #staged: StagedFiles;
 
   constructor(to: RootedPath, options: WriteArchiveOptions) {
     this.#to = to;
     this.#options = options;
     this.#folders = new ArchiveFolders(to.root);
+    this.#staged = new StagedFiles(this.#written, to.mayBlock === true);
   }
 
   async write(archive: AsyncIterable<Uint8Array>): Promise<void> {

@@ -66,6 +66,11 @@ export class ContainerFiles {
     else await this.#thread.write(rooted, archive, options);
   }
 
+  /** Cancels the writes, so that they leave no temporary files. */
+  async stop(): Promise<void> {
+    await this.#thread.stop();
+  }
+
   /** Lists the paths that differ from the image, for `docker diff`. */
   async changes(id: string): Promise<readonly ChangedPath[]> {
     const { upper, lower } = this.#runtime.reusable.layersOf(id);

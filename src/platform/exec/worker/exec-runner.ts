@@ -64,9 +64,10 @@ export class ExecRunner implements WorkerPart {
   }
 
   /** Kills all commands. When the node leaves the cluster, they exit with their tasks instead. */
-  stop(why: "stop" | "leave"): void {
+  async stop(why: "stop" | "leave"): Promise<void> {
     if (why === "leave") return;
     for (const ended of this.#running.values()) ended.abort();
+    await this.#thread.stop();
   }
 
   async #run(leader: string, execId: string, signal: AbortSignal): Promise<void> {

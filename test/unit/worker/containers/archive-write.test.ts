@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { randomBytes } from "node:crypto";
+import { randomBytes, randomUUID } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { PassThrough, Readable } from "node:stream";
@@ -19,8 +19,8 @@ const symlink = (name: string, linkname: string) => ({ name, type: "symlink", li
 for (const isAtomic of [false, true]) {
   describe(`an archive that is written ${isAtomic ? "atomically" : "in place"}`, () => {
     const thread = new ArchiveThread();
-    const write = (root: string, source: AsyncIterable<Buffer>, path = "/") =>
-      thread.write({ root, path, isReadOnly: false }, source, {
+    const write = (root: string, source: AsyncIterable<Buffer>, path = "/", by = thread) =>
+      by.write({ root, path, isReadOnly: false }, source, {
         noOverwriteDirNonDir: false,
         owner,
         isAtomic,
@@ -105,6 +105,47 @@ for (const isAtomic of [false, true]) {
       source.destroy(new Error("the client has gone"));
       await assert.rejects(written, /the client has gone/);
       assert.deepEqual(readFiles(root), { a: "new", b: "old" });
+    });
+
+    /** Resolves while a copy has half of the file b under a temporary name. */
+    const startCopy = async (by: ArchiveThread) => {
+      const [root, source] = [rootWith({ b: "old" }), new PassThrough()];
+      const archive = await packTar([file("b", "x".repeat(9_000))]);
+      const written = write(root, source, "/", by);
+      source.write(archive.subarray(0, 4_096));
+      await until("a temporary file", 20_000, async () => readdirSync(root).length === 2);
+      return { root, written, finish: () => source.end(archive.subarray(4_096)) };
+    };
+
+    it("has left no temporary file when its thread has stopped", async () => {
+      const stopped = new ArchiveThread();
+      const { root, written } = await startCopy(stopped);
+      const refused = assert.rejects(written, /the daemon is stopping/);
+      await stopped.stop();
+      assert.deepEqual(readFiles(root), { b: "old" });
+      await refused;
+    });
+
+    it("removes the temporary files of a crashed daemon", async () => {
+      const kept = { ".skep-files": "ledger", "d/.skep-1-mine-1": "user's" };
+      const left = `.skep-1-${randomUUID()}`;
+      const root = rootWith({
+        ...kept,
+        a: "old",
+        "d/b": "old",
+        [`${left}-1`]: "",
+        [`d/${left}-2`]: "",
+      });
+      await unpack(root, [file("a"), file("d/b")]);
+      assert.deepEqual(readFiles(root), { ...kept, a: "new", "d/b": "new" });
+    });
+
+    it("spares the temporary files of a copy in another thread", async () => {
+      const { root, written, finish } = await startCopy(new ArchiveThread());
+      await unpack(root, [file("b")]);
+      finish();
+      await written;
+      assert.deepEqual(readFiles(root), { b: "x".repeat(9_000) });
     });
 
     it("is refused before its source ends, if it is damaged", async () => {
