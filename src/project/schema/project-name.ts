@@ -6,8 +6,6 @@ import { Problems } from "../problems.ts";
 
 /** The key `services` at the start of a line, with the indented lines, comments and blank lines after it. */
 const servicesSection = /^services:[ \t]*(?:#.*)?\r?\n(?:[ \t#].*\r?\n|\r?\n)*/gm;
-/** A block collection is invalid inside a flow collection, where indentation would not show the section's end. */
-const shortSection = "services:\n  any:\n    image: any\n";
 
 /**
  * The key `name` of compose files. Errors in the files are ignored. Most commands need nothing else of the project, so
@@ -25,7 +23,18 @@ export function readProjectName(
     return { name: tree && nonEmptyText(tree, "name", problems), problems };
   };
   const short = read(
-    sources.map(({ file, text }) => ({ file, text: text.replace(servicesSection, shortSection) })),
+    sources.map(({ file, text }) => ({
+      file,
+      text: text.replace(servicesSection, shortSectionOf),
+    })),
   );
   return (short.problems.errors.length === 0 ? short : read(sources)).name;
+}
+
+// A block collection is invalid inside a flow collection, where indentation would not show the section's end. The
+// section's anchors stay, with a value that is an error wherever it could affect the name.
+function shortSectionOf(section: string): string {
+  const anchors = section.match(/&[^\s,[\]{}]+/g) ?? [];
+  const lines = anchors.map((anchor) => `      - ${anchor} ""\n`);
+  return `services:\n  any:\n    x-anchors:\n${lines.join("")}`;
 }

@@ -29,7 +29,12 @@ const services = [
   "services:\n  { web: { image: &anchor web } }",
   "services: { web: { image: &anchor web } }",
 ];
-const others = ["", "volumes:\n  data:\n    name: volume", "x-copy: *anchor"];
+const others = [
+  "",
+  "volumes:\n  data:\n    name: volume",
+  "x-copy: *anchor",
+  "x-first: &anchor first",
+];
 
 const blockFile = fc
   .tuple(...[names, services, others].map((texts) => fc.constantFrom(...texts)))
@@ -51,7 +56,7 @@ describe("the name of a project", () => {
         const { model } = readStack(sourcesOf(texts), "/p", environment, { readBytes }, "print");
         assert.equal(nameOf(...texts), model.name);
       }),
-      { numRuns: 400 },
+      { numRuns: 1500 },
     );
   });
 
