@@ -51,8 +51,11 @@ export async function copyLogs(
   // A task's last line may lack a newline. With --grep, add one so that the next match is not appended to it.
   const endsLines = query.grep !== undefined && !flags.tty;
   const write = async (stream: Line["stream"], text: string): Promise<void> => {
-    if (text !== "" && !outputs[stream].write(Buffer.from(text, "latin1")))
-      await once(process[stream], "drain");
+    if (text === "") return;
+    // Both streams may lead to one pipe, where a line must not overtake those that are still buffered.
+    const other = stream === "stdout" ? process.stderr : process.stdout;
+    if (other.writableLength > 0) await new Promise((resolve) => other.write("", resolve));
+    if (!outputs[stream].write(Buffer.from(text, "latin1"))) await once(process[stream], "drain");
   };
   try {
     const read = linesOf(body, flags.tty === true);

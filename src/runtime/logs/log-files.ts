@@ -1,4 +1,4 @@
-import { closeSync, existsSync, fstatSync, openSync, read } from "node:fs";
+import { closeSync, existsSync, fstatSync, openSync, read, statSync } from "node:fs";
 import { promisify } from "node:util";
 import type { Clock, Timer } from "../../base/clock.ts";
 import { unlessMissing } from "../../base/errors.ts";
@@ -71,13 +71,19 @@ export class LogFiles {
     for (const file of [...rotated, { path }]) this.#open(file.path);
   }
 
-  /** Opens the current file. False if it is open already, or missing. */
+  /** Opens the current file, and those that came and went before it. False if it is open already, or missing. */
   openNewest(): boolean {
-    const hadFile = this.#files.length > 0;
-    const isNew = this.#open(this.#source.path);
-    if (isNew && hadFile) this.#unopenedCount -= 1;
-    if (isNew) this.#closeDeleted();
-    return isNew;
+    const { path } = this.#source;
+    const last = this.#files.at(-1)?.inode;
+    const current = statSync(path, { throwIfNoEntry: false })?.ino;
+    if (current === undefined || current === last) return false;
+    const rotated = listRotatedFiles(path);
+    const lastIndex = rotated.findIndex(({ inode }) => inode === last);
+    const between = lastIndex < 0 ? [] : rotated.slice(lastIndex + 1);
+    const count = [...between, { path }].filter((file) => this.#open(file.path)).length;
+    if (last !== undefined) this.#unopenedCount -= count;
+    if (count > 0) this.#closeDeleted();
+    return count > 0;
   }
 
   /** Opens the current file, and notes a gap if files were replaced faster than they could be opened. */

@@ -13,9 +13,9 @@ import { rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { CoalescedRun } from "../../base/async/coalesced-run.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
-import { errnoCode } from "../../base/errors.ts";
+import { errnoCode, unlessMissing } from "../../base/errors.ts";
 import type { LogLimits } from "../../model/containers/log-config.ts";
-import { listRotatedFiles, planPrune } from "./rotated-files.ts";
+import { listNumberedFiles, listRotatedFiles, planPrune, replacementOf } from "./rotated-files.ts";
 
 /** The shortest time between two checks of a growing log. A silent log is not checked. */
 const checkIntervalMs = 200;
@@ -32,8 +32,8 @@ export function conmonLimit({ fileBytes, files }: LogLimits): number {
 /** Replaces a full log by an empty file, as conmon does. No conmon may be writing to it. */
 export function replaceIfFull(path: string, fileBytes: number): void {
   if ((statSync(path, { throwIfNoEntry: false })?.size ?? 0) < fileBytes) return;
-  writeFileSync(`${path}.tmp`, "", { mode: 0o600 });
-  renameSync(`${path}.tmp`, path);
+  writeFileSync(replacementOf(path), "", { mode: 0o600 });
+  renameSync(replacementOf(path), path);
 }
 
 export interface LogRotatorOptions {
@@ -104,13 +104,11 @@ export class LogRotator {
       if (stats === undefined) return;
       const isNew = stats.nlink === 1; // It has no numbered link yet.
       const isFull = stats.size >= limits.fileBytes;
-      if (isNew) {
-        const lastNumber = listRotatedFiles(path).at(-1)?.number ?? 0;
-        linkSync(path, `${path}.${lastNumber + 1}`);
-        this.#replacing = undefined;
-      }
+      const wasReplaced = this.#replacing !== undefined && this.#replacing !== stats.ino;
+      if (isNew) this.#addNumber(path);
+      if (isNew || wasReplaced) this.#replacing = undefined;
       if (isFull) replace(stats.ino);
-      if (isNew || isFull) this.#prunes.request().catch(onError);
+      if (isNew || isFull || wasReplaced) this.#prunes.request().catch(onError);
       this.#isFailing = false;
     } catch (error) {
       if (!this.#isFailing) onError(error);
@@ -118,8 +116,28 @@ export class LogRotator {
     }
   }
 
+  #addNumber(file: string): void {
+    const { path } = this.#options;
+    linkSync(file, `${path}.${(listNumberedFiles(path).at(-1)?.number ?? 0) + 1}`);
+  }
+
+  // conmon's own count of bytes goes on after a reopen, so it may replace the next file at once. That file therefore gets
+  // its number before conmon opens it. Returns false if conmon has replaced the log meanwhile.
+  #numberNextFile(inode: number): boolean {
+    const { path } = this.#options;
+    const next = replacementOf(path);
+    writeFileSync(next, "", { flag: "a", mode: 0o600 });
+    if (statSync(path).ino !== inode) return false;
+    try {
+      if (statSync(next).nlink === 1) this.#addNumber(next);
+      return true;
+    } catch (error) {
+      return unlessMissing(error) ?? false;
+    }
+  }
+
   #requestReopen(inode: number): void {
-    if (this.#replacing === inode) return;
+    if (this.#replacing === inode || !this.#numberNextFile(inode)) return;
     this.#replacing = inode;
     const flag = constants.O_WRONLY | constants.O_NONBLOCK;
     writeFile(this.#options.controlPipe, reopenCommand, { flag }).catch((error: unknown) => {

@@ -10,8 +10,19 @@ export interface RotatedFile {
   readonly bytes: number;
 }
 
-/** The numbered files of the log at `logPath`, oldest first. */
+/** The file that conmon opens, and renames to `logPath`, to replace the log. */
+export function replacementOf(logPath: string): string {
+  return `${logPath}.tmp`;
+}
+
+/** The numbered files of the log at `logPath`, oldest first, without one that has yet to replace the current file. */
 export function listRotatedFiles(logPath: string): RotatedFile[] {
+  const files = listNumberedFiles(logPath);
+  const pending = statSync(replacementOf(logPath), { throwIfNoEntry: false })?.ino;
+  return files.filter(({ inode }) => inode !== pending);
+}
+
+export function listNumberedFiles(logPath: string): RotatedFile[] {
   const prefix = `${basename(logPath)}.`;
   return readdirSync(dirname(logPath))
     .flatMap((name) => {

@@ -96,12 +96,13 @@ describe("readers of a log that is rotated", function () {
       const { stateDir } = daemon.host;
       const pid = must(daemon.pid, "the daemon");
       await until("no deleted file", timeoutMs, () => deletedBytes(pid, stateDir) === 0);
-      const stats = globSync(join(stateDir, `**/${id}*/container.log*`)).map((path) =>
-        statSync(path),
-      );
-      const sizes = [...new Map(stats.map(({ ino, size }) => [ino, size])).values()];
-      const bytes = sizes.reduce((sum, size) => sum + size, 0);
-      assert.ok(bytes > 0 && bytes <= (files + 1) * 2 * 2 ** 20, `${bytes} bytes are on disk`);
+      await until("a log within its limit", timeoutMs, () => {
+        const paths = globSync(join(stateDir, `**/${id}*/container.log*`));
+        const stats = paths.flatMap((path) => statSync(path, { throwIfNoEntry: false }) ?? []);
+        const sizes = [...new Map(stats.map(({ ino, size }) => [ino, size])).values()];
+        const bytes = sizes.reduce((sum, size) => sum + size, 0);
+        return bytes > 0 && bytes <= (files + 1) * 2 * 2 ** 20;
+      });
 
       for (const reader of stalled) {
         reader.child.stdout?.resume();
@@ -114,11 +115,30 @@ describe("readers of a log that is rotated", function () {
         const parts = reader.text.split(gap).map((text) => numbersOf({ ...reader, text }));
         assert.ok(parts.length > 1, `${reader.name} was not told of the gap`);
         for (const numbers of parts.map((all) => all.slice(1, -1)))
-          assert.ok(
-            numbers.every((n, index) => n === (numbers[0] ?? 0) + index),
-            reader.name,
+          assert.deepEqual(
+            numbers.flatMap((n, at) =>
+              at === 0 || numbers[at - 1] === n - 1
+                ? []
+                : `${reader.name}: ${numbers[at - 1]}, ${n}`,
+            ),
+            [],
           );
       }
     });
   }
+
+  // conmon replaces the file by itself after 26 MiB, which here is soon after a rotation.
+  it("find no gap in the middle of the log after a burst", async () => {
+    const script = "for i in $(seq 0 139); do seq $((i*4000+1)) $((i*4000+4000)); sleep .05; done";
+    const flags = ["--name=burst", "--log-opt=max-size=1m", "--log-opt=max-file=10"];
+    await docker(daemon, "run", "-d", ...flags, "skep-test", "sh", "-c", script);
+    await docker(daemon, "wait", "burst");
+    // The first line may be the rest of one that was cut.
+    const [, ...numbers] = (await docker(daemon, "logs", "burst")).trim().split("\n").map(Number);
+    assert.ok(numbers.length > 100_000, `only ${numbers.length} lines are left`);
+    assert.deepEqual(
+      numbers.filter((number, at) => number + 1 !== (numbers[at + 1] ?? 560_001)),
+      [],
+    );
+  });
 });
