@@ -5,7 +5,7 @@ import type { Service } from "../../../../gen/skep/Service.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { isUpdating } from "../../../../manager/orchestrator/update-status.ts";
 import { scheduleOf } from "../../../../model/job-schedule.ts";
-import { completionCondition, stackOfSpec } from "../../../../model/releases.ts";
+import { isAwaited, stackOfSpec } from "../../../../model/releases.ts";
 import { isJob } from "../../../../model/service-mode.ts";
 import { constraintsAllow } from "../../../../model/volumes/allowed-nodes.ts";
 import { acceptsTasks } from "../../../../scheduler/filters/ready.ts";
@@ -41,11 +41,6 @@ function ofRelease(view: StoreView, { state, stack, steps }: Release, nowMs: num
   if (state !== "RELEASE_DEPLOYING") return [];
   const forecast = new PlacementForecast(view, nowMs);
   const started = new Set(steps.filter(startsTasks).map(({ name }) => name));
-  const awaited = new Set(
-    steps
-      .flatMap(({ dependsOn }) => dependsOn)
-      .flatMap(({ service, condition }) => (condition === completionCondition ? service : [])),
-  );
   // The pairs of image and architecture that some node will pull already.
   const pulled = new Set<string>();
   let waits = false;
@@ -54,7 +49,7 @@ function ofRelease(view: StoreView, { state, stack, steps }: Release, nowMs: num
     waits ||= step.isDeferred || step.dependsOn.some(({ service }) => started.has(service));
     const container = step.spec?.task?.container;
     if (!startsTasks(step) || !container?.image) return [];
-    return forecast.add(step, isJob(step) || awaited.has(step.name)).map((nodeId) => {
+    return forecast.add(step, isJob(step) || isAwaited(steps, step.name)).map((nodeId) => {
       const key = `${container.image} ${architectureOf(view.get("node", nodeId))}`;
       const mayPull = waits && !step.begunAt && !pulled.has(key);
       pulled.add(key);
