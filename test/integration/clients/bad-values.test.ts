@@ -70,7 +70,7 @@ const serviceCases: readonly Case[] = [
   ["-p 8081:80 -p 8081:81", /publish 8081\/tcp: this port is published twice/],
   [
     "--update-order any",
-    /--update-order \(deploy\.update_config\.order\): "any" is not one of stop-first, start-first/,
+    /--update-order \(UpdateConfig\.Order\): "any" is not one of stop-first, start-first/,
   ],
   ["--update-failure-action panic", /--update-failure-action .*: "panic" is not one of/],
   ["--update-max-failure-ratio 2", /update-max-failure-ratio: give a number from 0 to 1/],

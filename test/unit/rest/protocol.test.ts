@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { ClusterError, type ErrorCode } from "../../../src/base/errors.ts";
+import { skepVersion } from "../../../src/base/version.ts";
 import { parseFilters } from "../../../src/rest/http/filters.ts";
 import {
   clusterErrorToHttp,
@@ -185,6 +186,14 @@ describe("rest protocol", () => {
       assert.match((response.json() as { message: string }).message, want);
     });
   }
+
+  it("gives Skep's clients the compose key of a field, instead of its path", async () => {
+    const { request } = restBench();
+    const body = { UpdateConfig: { Order: "sideways" } };
+    const headers = { "user-agent": `skep/${skepVersion}` };
+    const response = await request("POST", "/services/create", body, { headers });
+    assert.match(response.text(), /invalid --update-order \(deploy\.update_config\.order\)/);
+  });
 
   it("refuses a body of another content type", async () => {
     const { request } = restBench();
