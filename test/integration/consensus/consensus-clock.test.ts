@@ -21,7 +21,7 @@ import { until } from "../../support/until.ts";
 
 for (const size of [3, 5]) {
   describe(`a leader of ${size} managers whose wall clock jumps`, function () {
-    this.timeout(150_000);
+    this.timeout(size * 90_000); // The managers leave and join one by one.
     let cluster: TestCluster;
 
     before(async () => {
