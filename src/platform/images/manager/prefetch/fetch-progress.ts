@@ -34,7 +34,7 @@ export class FetchProgress {
     else this.#byNode.set(nodeId, { atMs: this.#clock.monotonic(), report: { images: bounded } });
   }
 
-  /** Adds each download to the first unfinished step that uses its image. */
+  /** Adds each download to the first step that still needs its image. */
   addToSteps(
     view: StoreView,
     { steps, failure, isTransient }: Release,
@@ -45,7 +45,8 @@ export class FetchProgress {
     const images = new Map(steps.map(({ name, image }) => [name, image]));
     return progress.map((step) => {
       // A step of a transient release is done as soon as its service is written.
-      const image = step.state === "done" && !isTransient ? "" : (images.get(step.name) ?? "");
+      const hasImage = step.isUp === true || (step.state === "done" && !isTransient);
+      const image = hasImage ? "" : (images.get(step.name) ?? "");
       const fetches = unshown
         .get(image)
         ?.map(({ hostname, note }) => ({ service: step.name, hostname, note }));

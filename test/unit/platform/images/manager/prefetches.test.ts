@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { NodeInput } from "../../../../../src/gen/skep/Node.ts";
 import type { ReleaseStepInput } from "../../../../../src/gen/skep/ReleaseStep.ts";
 import type { ServiceSpecInput } from "../../../../../src/gen/skep/ServiceSpec.ts";
+import type { StepProgress } from "../../../../../src/gen/skep/StepProgress.ts";
 import type { TaskInput } from "../../../../../src/gen/skep/Task.ts";
 import type { TaskSpecInput } from "../../../../../src/gen/skep/TaskSpec.ts";
 import type { UpdateState } from "../../../../../src/gen/skep/UpdateState.ts";
@@ -248,10 +249,12 @@ describe("the progress of downloads", () => {
       wantedTasks: 0,
       note: "",
     }));
-    const read = () =>
-      progress.addToSteps(stateWith({ node: hosts }), release, steps).map((it) => it.fetches);
+    const read = (now: StepProgress[] = steps) =>
+      progress.addToSteps(stateWith({ node: hosts }), release, now).map((it) => it.fetches);
     progress.report("node2", report);
     assert.deepEqual(read(), [undefined, { fetches: [shown] }, undefined]);
+    const watched = steps.map((it) => ({ ...it, state: "working", isUp: true }));
+    assert.deepEqual(read(watched), [undefined, undefined, undefined]);
     await clock.advance(6_000);
     assert.deepEqual(read(), [undefined, undefined, undefined]);
   });
