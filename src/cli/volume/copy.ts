@@ -143,7 +143,7 @@ async function copyOut(source: Remote, to: string, progress: CopyProgress): Prom
   if ((await statLocal(dirname(target))).kind !== "folder")
     throw new Error(`there is no folder ${dirname(target)}`);
   const archive = request("read", kind === "folder" ? `${inVolume}/.` : inVolume);
-  await unpackTo(target, archive, progress, { keepsTarget: !isInside });
+  await unpackTo(target, archive, progress);
 }
 
 async function copyIn(from: string, target: Remote, progress: CopyProgress): Promise<void> {

@@ -20,14 +20,13 @@ interface FolderMetadata {
 
 /**
  * Unpacks an archive of one file or folder as `target`. To prevent path traversal through names or symlinks, an entry's
- * parent must be a real directory listed earlier in the archive. With `keepsTarget`, a folder that exists at
- * `target` only receives the content, and keeps its own mode.
+ * parent must be a real directory listed earlier in the archive. A container has chosen the archive's modes, so
+ * existing folders keep theirs, and nothing gets the setuid or setgid bit.
  */
 export async function unpackTo(
   target: string,
   archive: AsyncIterable<Buffer>,
   progress: Progress,
-  { keepsTarget = false } = {},
 ): Promise<void> {
   const root = await fs.promises.realpath(target).catch(() => resolve(target));
   const folders = new Map<string, FolderMetadata>();
@@ -46,14 +45,17 @@ export async function unpackTo(
       const path = safePathOf(name);
       if (type === "directory") {
         const before = makeWritableFolder(encodePath(path), mode);
-        const isKept = before && keepsTarget && path === root;
-        folders.set(path, isKept ? { mode: before.mode } : { mode, mtimeMs });
+        const finalMode = folders.get(path)?.mode ?? before?.mode ?? mode & 0o1777;
+        folders.set(path, { mode: finalMode, mtimeMs });
       } else if (type === "file") {
         const { replaced } = await writeFile(path, entry, progress);
         syncing.push(replaced);
         if (syncing.length >= syncsMax) await syncing.shift();
       } else if (type === "symlink")
-        await replace(path, (temporary) => fs.symlinkSync(encodePath(linkname), temporary));
+        await replace(path, (temporary) => {
+          fs.symlinkSync(encodePath(linkname), temporary);
+          fs.lutimesSync(temporary, new Date(mtimeMs), new Date(mtimeMs));
+        });
       else if (type === "link") {
         await Promise.all(syncing);
         const source = encodePath(safePathOf(linkname));

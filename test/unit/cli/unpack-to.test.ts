@@ -7,6 +7,7 @@ import { unpackTo } from "../../../src/cli/volume/unpack-to.ts";
 
 const progress = { add: () => {}, warnSkipped: () => {} };
 const mtime = new Date("2020-01-02T03:04:05Z");
+const setgid = 0o2000;
 const modes = { ".": 0o555, "./ro": 0o555, "./ro/group": 0o2775, "./tmp": 0o1777 };
 
 function archiveWith(content: string): Readable {
@@ -34,22 +35,24 @@ async function asOrdinaryUser(work: (target: string) => Promise<void>): Promise<
 }
 
 describe("a copy out of a volume", () => {
-  it("keeps the modes and times of folders, also when it is repeated", () =>
+  it("keeps the times of folders and their modes without setgid, also when it is repeated", () =>
     asOrdinaryUser(async (target) => {
       for (const content of ["first", "second"]) {
         await unpackTo(target, archiveWith(content), progress);
         for (const [name, mode] of Object.entries(modes)) {
           const stats = statSync(join(target, name));
-          assert.deepEqual([name, stats.mode & 0o7777, stats.mtime], [name, mode, mtime]);
+          assert.deepEqual([name, stats.mode & 0o7777, stats.mtime], [name, mode & ~setgid, mtime]);
           assert.equal(readFileSync(join(target, name, "file"), "utf8"), content);
         }
       }
     }));
 
-  it("leaves the mode of an existing destination", () =>
+  it("leaves the modes of existing folders", () =>
     asOrdinaryUser(async (target) => {
-      mkdirSync(target, { mode: 0o500 });
-      await unpackTo(target, archiveWith("text"), progress, { keepsTarget: true });
+      mkdirSync(join(target, "tmp"), { mode: 0o700, recursive: true });
+      chmodSync(target, 0o500);
+      await unpackTo(target, archiveWith("text"), progress);
       assert.equal(statSync(target).mode & 0o7777, 0o500);
+      assert.equal(statSync(join(target, "tmp")).mode & 0o7777, 0o700);
     }));
 });
