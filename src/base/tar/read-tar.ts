@@ -16,21 +16,30 @@ export interface TarEntry {
   readonly content: AsyncIterable<Buffer>;
 }
 
+interface ReadTarOptions {
+  /** Receives all archive bytes as they are consumed. */
+  readonly onBytes?: (bytes: Buffer) => void;
+  /** Whether the final block of zeros is required. Only its absence reveals an archive that is cut between entries. */
+  readonly needsEnd?: boolean;
+}
+
 /**
  * Reads the entries of a tar archive. No chunk is retained after the next is requested, so `source` may reuse its
- * buffer. `onBytes` receives all archive bytes as they are consumed. A damaged archive throws a plain Error.
+ * buffer. A damaged archive throws a plain Error.
  */
 export async function* readTar(
   source: AsyncIterable<Uint8Array>,
-  onBytes: (bytes: Buffer) => void = () => {},
+  { onBytes = () => {}, needsEnd = false }: ReadTarOptions = {},
 ): AsyncGenerator<TarEntry, void, void> {
   const input = new Input(source[Symbol.asyncIterator](), onBytes);
   // GNU long names and PAX records come in extension entries, and apply to the next real entry.
   let longNames: { name?: string; linkname?: string } = {};
   let records: Map<string, Buffer> | undefined;
+  let endsWithZeros = false;
   while (await input.hasMore()) {
     const block = decodeHeader(await input.copy(blockBytes));
-    if (block === undefined) continue; // a block of zeros, as at the end of an archive
+    endsWithZeros = block === undefined;
+    if (block === undefined) continue;
     const { type } = block;
     if (type === "pax" || type === "global-pax" || type.startsWith("long-")) {
       const bytes = await input.copy(checkedSize(block, extensionBytesMax));
@@ -52,6 +61,11 @@ export async function* readTar(
       await input.take(blockBytes - (input.position % blockBytes));
     }
   }
+  if (needsEnd && !endsWithZeros) throw endsEarly();
+}
+
+function endsEarly(): Error {
+  return new Error("the tar archive ends too early");
 }
 
 function checkedSize({ size }: TarHeader, max: number): number {
@@ -83,9 +97,7 @@ class Input {
 
   /** At least one byte and at most `max`, which are valid until the next call. */
   async take(max: number): Promise<Buffer> {
-    if (this.#offset === this.#chunk.length && !(await this.hasMore())) {
-      throw new Error("the tar archive ends too early");
-    }
+    if (this.#offset === this.#chunk.length && !(await this.hasMore())) throw endsEarly();
     const piece = this.#chunk.subarray(this.#offset, this.#offset + max);
     this.#offset += piece.length;
     this.position += piece.length;

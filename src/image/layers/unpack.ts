@@ -49,7 +49,7 @@ export async function unpackLayer(
     : undefined;
   const layer = new LayerWriter(root, options, outline);
   try {
-    for await (const entry of readTar(source, (bytes) => outline?.add(bytes))) {
+    for await (const entry of readTar(source, { onBytes: (bytes) => outline?.add(bytes) })) {
       await layer.write(entry);
     }
     outline?.finish();

@@ -10,6 +10,7 @@ import {
   readlinkSync,
   rmdirSync,
   unlinkSync,
+  utimesSync,
 } from "node:fs";
 import { posix } from "node:path";
 import { invalidArgument } from "../../base/errors.ts";
@@ -66,6 +67,18 @@ export class ArchiveFolders {
     const ids = owner === "parent" ? parent.owner : owner;
     if (ids !== undefined) lchownSync(created, ids.uid, ids.gid);
     return this.open(path);
+  }
+
+  /** Does nothing if the folder has been removed or replaced. */
+  setTime(path: string, time: Date): void {
+    const flags = openPathOnly | constants.O_DIRECTORY | constants.O_NOFOLLOW;
+    const fd = openInRoot(this.#root, encodePath(path), flags);
+    if (fd === undefined) return;
+    try {
+      utimesSync(`/proc/self/fd/${fd}`, time, time);
+    } finally {
+      closeOpened(fd);
+    }
   }
 
   /** Call this after removing a folder or a symbolic link, which changes where paths lead. */

@@ -8,7 +8,7 @@ import { readTar, type TarEntry } from "../../base/tar/read-tar.ts";
 import type { TarHeader } from "../../base/tar/tar-header.ts";
 import { createFile, setMetadata } from "../../image/layers/blocking-files.ts";
 import { decompress } from "../../image/layers/decompress.ts";
-import { linkTarget, makeNodeEntry } from "../../image/layers/entry-files.ts";
+import { linkTarget, makeNodeEntry, timeOf } from "../../image/layers/entry-files.ts";
 import { hostOwner, type Owner } from "../../runtime/userns/id-map.ts";
 import { ArchiveFolders, removeFolder } from "./archive-folders.ts";
 import type { RootedPath } from "./container-path.ts";
@@ -23,6 +23,8 @@ export interface WriteArchiveOptions {
   readonly inheritsOwners?: boolean;
   /** Whether new files get their names only when they are on the disk. Existing files are always replaced that way. */
   readonly isAtomic?: boolean;
+  /** Whether an archive without its end marker counts as damaged. Docker's API accepts one. */
+  readonly needsEnd?: boolean;
 }
 
 /** With more open folders, the staged files are committed and all folders are closed. */
@@ -62,6 +64,8 @@ class ArchiveWriter {
   readonly #folders: ArchiveFolders;
   readonly #written = new WrittenFileSystems();
   readonly #staged: StagedFiles;
+  /** Set last, because each new name in a folder changes its time. */
+  readonly #folderTimes = new Map<string, Date>();
 
   constructor(to: RootedPath, options: WriteArchiveOptions) {
     this.#to = to;
@@ -74,13 +78,15 @@ class ArchiveWriter {
     try {
       // Fail early unless the destination is an existing folder.
       this.#folders.open(this.#to.path);
-      for await (const entry of readTar(onPauses(archive, () => this.#staged.commit()))) {
+      const chunks = onPauses(archive, () => this.#staged.commit());
+      for await (const entry of readTar(chunks, { needsEnd: this.#options.needsEnd === true })) {
         await this.#writeEntry(entry);
         if (!this.#staged.isFull && this.#folders.openCount < openFoldersMax) continue;
         await this.#staged.commit();
         this.#folders.close();
       }
       await this.#staged.commit();
+      for (const [path, time] of this.#folderTimes) this.#folders.setTime(path, time);
       await this.#written.sync();
     } finally {
       this.#staged.discard();
@@ -105,6 +111,7 @@ class ArchiveWriter {
     if (existing && this.#options.noOverwriteDirNonDir) checkSameKind(existing, header);
     const keepsFolder = header.type === "directory" && existing?.isDirectory();
     if (keepsFolder && inheritsOwners) return;
+    if (header.type === "directory") this.#folderTimes.set(path, timeOf(header));
     Object.assign(header, owner);
     if (users !== undefined) Object.assign(header, hostOwner(users, header));
     if (inheritsOwners) {

@@ -99,6 +99,7 @@ async function access(
   await writeInput(rooted, {
     noOverwriteDirNonDir: true,
     isAtomic: true,
+    needsEnd: true,
     inheritsOwners: action === "write",
   });
   return [];

@@ -24,6 +24,7 @@ for (const isAtomic of [false, true]) {
         noOverwriteDirNonDir: false,
         owner,
         isAtomic,
+        needsEnd: isAtomic,
       });
     const unpack = async (root: string, entries: Entries, path?: string) =>
       await write(root, Readable.from([await packTar(entries)]), path);
@@ -46,6 +47,11 @@ for (const isAtomic of [false, true]) {
         [file("d/e/a"), link("d", "other")],
         { d: "old", other: "old" },
       ],
+      "replaces a folder of its own by a link": [
+        { a: "old" },
+        [{ name: "d", type: "directory", mode: 0o755 }, file("d/b"), link("d", "a")],
+        { a: "old", d: "old" },
+      ],
       "stays in the root with dots": [{}, [file("../../a")], { a: "new" }],
     };
     for (const [name, [given, entries, want]] of Object.entries(rows))
@@ -60,6 +66,29 @@ for (const isAtomic of [false, true]) {
       await unpack(root, [symlink("l", "/x"), file("l/a"), symlink("l", "../../y"), file("l/b")]);
       assert.deepEqual(readdirSync(join(root, "x")), [".keep", "a"]);
       assert.deepEqual(readdirSync(join(root, "y")), [".keep", "b"]);
+    });
+
+    it("gives folders their times, although it writes into them", async () => {
+      const root = rootWith({ "old/a": "" });
+      const folders = ["old", "new", "new/inner"];
+      await unpack(
+        root,
+        folders.flatMap((name) => [{ name, type: "directory", mode: 0o755 }, file(`${name}/a`)]),
+      );
+      const times = folders
+        .flatMap((name) => [name, `${name}/a`])
+        .map((name) => statSync(join(root, name)).mtimeMs);
+      assert.equal(new Set(times).size, 1);
+    });
+
+    it(`is ${isAtomic ? "refused" : "accepted"} if it is cut between entries`, async () => {
+      const archive = await packTar([file("a"), file("b")]);
+      for (const length of [520, 1_024]) {
+        const [root, source] = [rootWith(), Readable.from([archive.subarray(0, length)])];
+        if (isAtomic) await assert.rejects(write(root, source), /damaged or not a tar file/);
+        else await write(root, source);
+        assert.deepEqual(readFiles(root), isAtomic ? {} : { a: "new" });
+      }
     });
 
     it("refuses a path through a link whose target is not in the root", async () => {
