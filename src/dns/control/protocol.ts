@@ -11,6 +11,9 @@ export const resolverFiles = {
   stderr: "stderr",
 } as const;
 
+/** How often the resolver tells its supervisor that it is alive. */
+export const heartbeatMs = 1_000;
+
 export type Request =
   | { readonly type: "update"; readonly update: StateUpdate }
   | { readonly type: "identify" | "handOver" | "retire" };

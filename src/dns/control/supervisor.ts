@@ -1,18 +1,21 @@
 import { spawn } from "../../base/spawn.ts";
-import { resolverFiles } from "./protocol.ts";
+import { heartbeatMs, resolverFiles } from "./protocol.ts";
+
+/** Bash discards a line that arrives just as `read` times out. With equal periods, it can lose one after the other. */
+const timeoutSeconds = (2 * heartbeatMs) / 1_000;
 
 // The script reads heartbeat lines from the resolver's stdout; `read` exits with more than 128 on a timeout. `left` is
-// the number of one-second timeouts until the resolver is killed: 60 at startup, and 8 after each heartbeat. Counting
-// timeouts instead of measuring time keeps a suspended machine from looking like a hang. A run of up to 2 s is a failed
-// start. The script gives up after 30 of those in a row, for example after the package was removed.
+// the number of timeouts until the resolver is killed: those of 60 s at startup, and of 8 s after each heartbeat.
+// Counting timeouts instead of measuring time keeps a suspended machine from looking like a hang. A run of up to 2 s is a
+// failed start. The script gives up after 30 of those in a row, for example after the package was removed.
 const script = `
 exec 2>${resolverFiles.stderr}
 for ((failures = 0; failures < 30; failures++)); do
   SECONDS=0
   exec 3< <(exec "$@" 3<&-)
   pid=$!
-  for ((left = 60; left > 0; left--)); do
-    if read -rt 1 -u 3; then left=9; elif (($? <= 128)); then break; fi
+  for ((left = ${60 / timeoutSeconds}; left > 0; left--)); do
+    if read -rt ${timeoutSeconds} -u 3; then left=${8 / timeoutSeconds + 1}; elif (($? <= 128)); then break; fi
   done
   ((left > 0)) || kill -KILL $pid
   wait $pid && exit

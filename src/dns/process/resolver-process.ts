@@ -4,13 +4,12 @@ import { sleep } from "../../base/clock.ts";
 import { tryLock } from "../../base/kernel/linux.ts";
 import { silentLogger } from "../../base/log.ts";
 import { ControlConnection } from "../control/control-connection.ts";
-import { type Replies, type Request, resolverFiles } from "../control/protocol.ts";
+import { heartbeatMs, type Replies, type Request, resolverFiles } from "../control/protocol.ts";
 import { emptyState, type ProcessRef, planUpdate } from "../control/resolver-state.ts";
 import { ControlServer } from "./control-server.ts";
 import { DnsServer, type DnsServerDeps } from "./server.ts";
 import { SnapshotFile } from "./snapshot-file.ts";
 
-const tickMs = 1_000;
 const sweepIntervalMs = 5_000;
 const repairIntervalMs = 30_000;
 /** How long the process lingers without sandboxes, so that back-to-back containers can reuse it. */
@@ -116,7 +115,7 @@ export class ResolverProcess {
     let isTicking = false;
     for (;;) {
       this.#deps.heartbeat();
-      await sleep(this.#deps.clock, tickMs);
+      await sleep(this.#deps.clock, heartbeatMs);
       if (isTicking) continue;
       isTicking = true;
       void this.#mutex
