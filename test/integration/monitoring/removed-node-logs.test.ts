@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { must } from "../../../src/base/assert.ts";
-import { nodeIdOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
+import { getJson, nodeIdOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { until } from "../../support/until.ts";
 
 describe("the logs of a service, after one of its nodes was removed", function () {
@@ -24,7 +24,10 @@ describe("the logs of a service, after one of its nodes was removed", function (
       async () => (await lines("service", "logs", "shop_web"))?.length === 2,
     );
     await skep(manager, "node", "rm", "--force", await nodeIdOf(worker));
-    assert.match((await manager.skep("service", "logs", "shop_web")).stderr, /logs went with it/);
+    const { stderr } = await manager.skep("service", "logs", "shop_web");
+    // The warning needs the record of the node's task, which the leader deletes soon.
+    const tasks = await getJson<unknown[]>(manager, "/tasks");
+    assert.match(stderr, tasks.length === 2 ? /logs went with it/ : /^$|logs went with it/);
     for (const line of [
       "service logs shop_web",
       "stack logs shop",
