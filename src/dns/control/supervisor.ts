@@ -1,7 +1,7 @@
 import { spawn } from "../../base/spawn.ts";
 import { heartbeatMs, resolverFiles } from "./protocol.ts";
 
-/** Bash discards a line that arrives just as `read` times out. With equal periods, it can lose one after the other. */
+/** Bash discards a line that arrives just as `read` times out, so a timeout of one period could lose every heartbeat. */
 const timeoutSeconds = (2 * heartbeatMs) / 1_000;
 
 // The script reads heartbeat lines from the resolver's stdout; `read` exits with more than 128 on a timeout. `left` is
